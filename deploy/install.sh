@@ -12,12 +12,14 @@ Usage, as root: curl -fsSL SERVER/install.sh | sh -s -- [OPTION...]
 
   --key FINGERPRINT   refuse packages unless the release key has this fingerprint
   --all-nodes         then do the same on the cluster's other nodes, over the cluster's own ssh
+  --watch-only        the agent reports and checks, and refuses all that changes a machine; --no-watch-only ends that
+  --update-commands   allow helper scripts and update commands in guests; --no-update-commands ends that
   --server URL        the server as this host reaches it
   --from DIRECTORY    take the packages from a copy of the repository, not from the server
   --uninstall         remove the agent with its settings and its registration; its snapshots and backups are removed or named
 
 http_proxy, https_proxy and no_proxy are used, and kept for the agent. apt's own proxy is not used for the server.
-Running this again is harmless.
+Running this again is harmless. It keeps what the host allows, unless an option changes that.
 Exit codes: 0 done, 1 failed, 2 wrong usage.
 END
 }
@@ -26,7 +28,7 @@ say() { printf '== %s\n' "$1"; }
 fail() { printf 'install.sh: %s\n' "$1" >&2; exit "${2:-1}"; }
 
 read_options() {
-    key='' from='' all_nodes='' uninstall=''
+    key='' from='' all_nodes='' uninstall='' watch_only='' update_commands='' switches=''
     while [ $# -gt 0 ]; do
         case $1,$# in --key,1 | --server,1 | --from,1) fail "$1 needs a value. See --help" 2 ;; esac
         case $1 in
@@ -34,6 +36,10 @@ read_options() {
             --server) server=${2%/}; shift ;;
             --from) from=$(realpath -e -- "$2") || fail "--from must be the directory that ./nanny package made." 2; shift ;;
             --all-nodes) all_nodes=yes ;;
+            --watch-only) watch_only=true switches="$switches $1" ;;
+            --no-watch-only) watch_only=false switches="$switches $1" ;;
+            --update-commands) update_commands=true switches="$switches $1" ;;
+            --no-update-commands) update_commands=false switches="$switches $1" ;;
             --uninstall) uninstall=yes ;;
             --help | -h) usage; exit ;;
             *) fail "Unknown option: $1. See --help" 2 ;;
@@ -111,6 +117,8 @@ names_a_server() { config_has -E '^[^#;/A-Za-z]*api[-_. ]?url'; }
 
 register() {
     names_a_server || printf '\napi_url: %s\n' "$server" >>"$etc/config.yml"
+    [ -z "$watch_only" ] || nannyagent set watch_only "$watch_only"
+    [ -z "$update_commands" ] || nannyagent set update_commands "$update_commands"
     [ -z "$given_proxies" ] || printf '%s\n' "$given_proxies" | install -m 600 /dev/stdin "$etc/proxy.env"
     say "Registering this host"
     nannyagent register --if-needed --as-member --qr
@@ -199,7 +207,7 @@ main() {
     check_key
     install_agent
     register
-    [ -z "$all_nodes" ] || on_other_nodes "--key $fingerprint --server '$server'"
+    [ -z "$all_nodes" ] || on_other_nodes "--key $fingerprint --server '$server'$switches"
 }
 
 { main "$@" </dev/null; }

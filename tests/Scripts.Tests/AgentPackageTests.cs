@@ -88,6 +88,19 @@ public sealed class AgentPackageTests
 
     [Long]
     [Fact]
+    public async Task What_the_host_allows_is_set_before_it_registers_and_only_when_the_line_says_so()
+    {
+        await using var machine = await Host("");
+        await machine.Succeed($"{Install} --watch-only --update-commands && {Install} && {Install} --no-watch-only --no-update-commands");
+
+        var calls = await machine.Succeed("grep -oE '^nannyagent (set .*|register)' /calls | cut -d ' ' -f 2- | paste -sd ,");
+        Assert.Equal(
+            "set watch_only true,set update_commands true,register,register,set watch_only false,set update_commands false,register\n",
+            calls);
+    }
+
+    [Long]
+    [Fact]
     public async Task An_agent_that_the_owner_holds_is_not_upgraded()
     {
         await using var machine = await Host("");

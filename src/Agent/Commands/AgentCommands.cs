@@ -67,6 +67,7 @@ internal static class AgentCommands
         doctor.SetAction((parsed, stopping) => DoctorCommand.Run(Terminal(parsed), parsed.GetValue(vmid), parsed.GetValue(json), parsed.GetValue(config)!, stopping));
 
         var program = new RootCommand("NannyOrleans' agent for Proxmox VE hosts and other Linux machines.") { register, run, status, doctor };
+        program.Subcommands.Add(SetCommand.Create(Terminal, config));
         program.Subcommands.Add(PrepareRemovalCommand.Create(Terminal));
         program.Options.Add(root);
         var result = program.Parse(arguments);

@@ -47,7 +47,10 @@ internal static class DoctorCommand
             NodeName? node = await terminal.WhyMachine(config, cancellationToken) is null ? (await Node(terminal, cancellationToken)) : null;
             var doctor = new Doctor(
                 terminal.Host, node, terminal.Reads, TimeProvider.System,
-                stop => config is null ? Task.FromResult(wrong) : Unreachable(terminal.Host, config.ApiUrls, stop));
+                stop => config is null ? Task.FromResult(wrong) : Unreachable(terminal.Host, config.ApiUrls, stop))
+            {
+                WatchesOnly = config is { WatchOnly: true },
+            };
             diagnosis = await doctor.Examine(guest, null, cancellationToken);
         }
         catch (ConfigException e)

@@ -131,7 +131,10 @@ internal static partial class RunCommand
         credentials = Keep(credentials, config.ApiUrls, host, loggers.CreateLogger<HubSession>());
         using var tokens = new AgentTokens(new TokenEndpoint(servers), host, credentials, clock, loggers.CreateLogger<AgentTokens>());
         var journal = new JobJournal(host, clock);
-        using var scripts = new ScriptCache(servers, tokens, host, new ScriptTrust(host, config.CustomScripts));
+        using var scripts = new ScriptCache(servers, tokens, host, new ScriptTrust(host, config.CustomScripts))
+        {
+            UsesBuiltIn = config.WatchOnly,
+        };
         NodeName? node = whyMachine is null ? credentials.Node : null;
         var patches = new PatchHandler(host, node, terminal.Reads, scripts, clock, loggers.CreateLogger<PatchHandler>())
         {
@@ -155,8 +158,12 @@ internal static partial class RunCommand
         {
             RunsCommands = config.CustomScripts,
         };
+
+        // Whoever is asked by the server has a connection to it.
+        var doctor = new Doctor(host, node, terminal.Reads, clock, _ => Task.FromResult<string?>(null)) { WatchesOnly = config.WatchOnly };
         var jobs = new JobRuntime(journal, patches, clock, loggers.CreateLogger<JobRuntime>())
         {
+            WatchesOnly = config.WatchOnly,
             Memory = new RollbackMemory(host),
             Vms = vms,
             Downloads = new DownloadHandler(pve, patches, vms, protections.Room),
@@ -172,8 +179,7 @@ internal static partial class RunCommand
 
             Places = (vmid, cancellationToken) => terminal.Reads.Read("/etc/pve/.vmlist", () => GuestPlacement.NodeOf(host, vmid), cancellationToken),
 
-            // Whoever is asked by the server has a connection to it.
-            Diagnoses = new DiagnoseHandler(host, new Doctor(host, node, terminal.Reads, clock, _ => Task.FromResult<string?>(null)), clock),
+            Diagnoses = new DiagnoseHandler(host, doctor, clock),
         };
         var inventories = new InventoryReports(whyMachine is null
             ? new InventoryCollector(host, credentials.Node, terminal.Reads, config, ThisAgent.Version, clock)
@@ -181,6 +187,7 @@ internal static partial class RunCommand
         {
             RunsCommands = config.CustomScripts,
             RunsUpdateCommands = config.UpdateCommands,
+            WatchesOnly = config.WatchOnly,
         };
         var sampler = new MetricsSampler(host, node, config.MetricsInterval, clock);
         var metrics = new MetricsReports(sampler.Sample, config.MetricsInterval, clock, loggers.CreateLogger<MetricsReports>());
@@ -201,12 +208,14 @@ internal static partial class RunCommand
             Log.StartedOnMachine(logger, ThisAgent.Version, credentials.Node.Value, credentials.Cluster.Value, whyMachine);
         }
 
+        // The sweeps remove snapshots and copies, and may start a guest.
+        var swept = config.WatchOnly ? null : pve;
         jobs.Resume(stopping);
         await Task.WhenAll(
-            pve is null ? Task.CompletedTask : new CopySweep(pve, journal, jobs, logger).Run(config.GuestDiscoveryInterval),
+            swept is null ? Task.CompletedTask : new CopySweep(swept, journal, jobs, logger).Run(config.GuestDiscoveryInterval),
             watch.Run(stopping), session.Run(stopping), Prune(journal, clock, logger, stopping),
             new ClockWatch(clock, logger).Run(stopping),
-            pve is null ? Task.CompletedTask : new SnapshotSweep(pve, jobs, logger).Run(config.GuestDiscoveryInterval));
+            swept is null ? Task.CompletedTask : new SnapshotSweep(swept, jobs, logger).Run(config.GuestDiscoveryInterval));
         await jobs.Stopped();
         Log.Ended(logger);
     }

@@ -25,7 +25,11 @@ internal static class StatusCommand
         var path = host.At(Path.GetFullPath(configPath));
         var config = Read(() => AgentConfig.Load(path), out var wrong);
         Say("config", config is null ? wrong! : $"{path}, api_url {ServerUrl.Text(config.ApiUrls, ", ")}");
-        if (config is { UpdateCommands: true })
+        if (config is { WatchOnly: true })
+        {
+            Say("watch only", $"it reports and checks, and changes nothing. To end that: {Protocol.Jobs.WatchOnly.EndLine}");
+        }
+        else if (config is { UpdateCommands: true })
         {
             Say("commands", "allowed in updates (update_commands: true)");
         }

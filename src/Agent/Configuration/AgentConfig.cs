@@ -21,6 +21,9 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
     /// <summary><c>update_commands</c>: whether unsigned commands and helper scripts may run in guests; false when absent.</summary>
     public bool UpdateCommands { get; init; }
 
+    /// <summary><c>watch_only</c>: whether all that changes a machine is refused; false when absent. It can't be left blank.</summary>
+    public bool WatchOnly { get; init; }
+
     /// <summary><c>mail_without_server</c>: whether root is mailed after a day without a server; null when absent.</summary>
     public bool? MailWithoutServer { get; init; }
 
@@ -56,6 +59,7 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
         bool? proxmoxMode = null, customScripts = null;
         bool? mailWithoutServer = null;
         bool? updateCommands = null;
+        var watchOnly = false;
         var probe = ContainerProbe.LxcAttach;
         TimeSpan discovery = TimeSpan.FromSeconds(300), metrics = TimeSpan.FromSeconds(30);
         foreach (var (key, value, at) in Entries(path, new TypedText(text, Keys), problems))
@@ -64,6 +68,7 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
             {
                 "api_url" => ServerUrl.ParseAll(value, out apiUrls),
                 _ when !Keys.Contains(key) => $"there is no such key; the keys are {string.Join(", ", Keys)}",
+                "watch_only" => TypedValue.StrictBoolean(value, out watchOnly),
                 _ when value.Length is 0 => null,
                 "proxmox_mode" => TypedValue.Boolean(value, out proxmoxMode),
                 "guest_discovery_interval" => TypedValue.Time(value, 10, 86400, ref discovery),
@@ -94,6 +99,7 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
             ContainerProbe = probe,
             CustomScripts = customScripts ?? false,
             UpdateCommands = updateCommands ?? false,
+            WatchOnly = watchOnly,
             MailWithoutServer = mailWithoutServer,
         };
     }
@@ -216,7 +222,7 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
     private static readonly string[] Keys =
     [
         "api_url", "proxmox_mode", "guest_discovery_interval", "metrics_interval", "container_probe", "custom_scripts",
-        "mail_without_server", "update_commands",
+        "mail_without_server", "update_commands", "watch_only",
     ];
 }
 

@@ -38,6 +38,14 @@ internal static class TypedValue
         return null;
     }
 
+    /// <summary>The same for a switch that is not safe when it is off: a blank or <c>auto</c> is wrong too.</summary>
+    public static string? StrictBoolean(string text, out bool value)
+    {
+        var problem = Boolean(text, out var read);
+        value = read is true;
+        return problem ?? (read is null ? $"'{PlainText.Of(text, 80)}' is neither true nor false" : null);
+    }
+
     /// <summary>A time: seconds, or numbers with units, such as <c>5m</c> and <c>1 min 30 s</c>. Gives what is wrong with it; null when nothing is.</summary>
     public static string? Time(string text, int least, int most, ref TimeSpan value)
     {

@@ -24,6 +24,9 @@ internal sealed class Doctor(Host host, NodeName? node, BoundedReads reads, Time
 {
     private readonly Programs programs = new(host);
 
+    /// <summary>Whether the agent's configuration says <c>watch_only: true</c>.</summary>
+    public bool WatchesOnly { get; init; }
+
     /// <summary>Examines a guest, or without a <paramref name="vmid"/> the machine.</summary>
     /// <param name="vmid">The guest.</param>
     /// <param name="expectedFamily">The family it is taken for; null when none is known.</param>
@@ -35,6 +38,12 @@ internal sealed class Doctor(Host host, NodeName? node, BoundedReads reads, Time
         var checks = vmid is { } guest
             ? await Guest(guest, expectedFamily, cancellationToken)
             : await Machine(expectedFamily, cancellationToken);
+        if (WatchesOnly)
+        {
+            const string Message = "this agent only watches: it reports and checks, and installs nothing";
+            checks = [.. checks, Verdicts.Warning("watch-only", Message, $"To end that, run on its machine: {WatchOnly.EndLine}")];
+        }
+
         return new(repository is null ? checks : [await Inside(vmid).Repository(repository, cancellationToken), .. checks]);
     }
 

@@ -33,6 +33,9 @@ internal sealed class InventoryReports(IInventories inventories)
     /// <summary>Whether the agent's configuration allows unsigned commands in updates.</summary>
     public bool RunsUpdateCommands { get; init; }
 
+    /// <summary>Whether the agent's configuration says <c>watch_only: true</c>.</summary>
+    public bool WatchesOnly { get; init; }
+
     private List<string> Capabilities
     {
         get
@@ -40,6 +43,7 @@ internal sealed class InventoryReports(IInventories inventories)
             List<string> all = [.. Capability.All];
             all.AddRange(RunsCommands ? [Capability.ProbeCommands] : []);
             all.AddRange(RunsUpdateCommands ? [Capability.UpdateCommands] : []);
+            all.AddRange(WatchesOnly ? [Capability.WatchOnly] : []);
             return all;
         }
     }

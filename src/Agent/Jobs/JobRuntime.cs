@@ -27,6 +27,9 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     private readonly HashSet<JobId> unreadable = [];
     private CancellationToken stopping = CancellationToken.None;
 
+    /// <summary>Whether the agent's configuration says <c>watch_only: true</c>.</summary>
+    public bool WatchesOnly { get; init; }
+
     /// <summary>Patches VMs.</summary>
     public PatchVmHandler? Vms { get; init; }
 
@@ -409,9 +412,20 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
 
     private async Task Run(JournalEntry entry, Job job, CancellationToken cancelled)
     {
+        if (entry.End is not null)
+        {
+            return;
+        }
+
+        if ((WatchesOnly ? WatchGate.Pass(job, entry) : job) is not { } admitted)
+        {
+            entry.Fail(WatchGate.Refusal);
+            return;
+        }
+
         try
         {
-            await Handled(entry, job, cancelled);
+            await Handled(entry, admitted, cancelled);
         }
         catch (TooLateException e)
         {
@@ -421,7 +435,6 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
 
     private Task Handled(JournalEntry entry, Job job, CancellationToken cancelled) => job switch
     {
-        _ when entry.End is not null => Task.CompletedTask,
         PatchJob { KeepDownloadUntil: not null } download =>
             Downloads?.Run(download, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),
         PatchGuest { Rehearse: true } guest => Rehearsals?.Run(guest, entry, Progress(entry, cancelled), stopping) ?? Refuse(entry, job),

@@ -13,18 +13,25 @@ internal sealed class ScriptCache(Servers servers, AgentTokens tokens, Host host
 {
     private readonly SemaphoreSlim oneAtATime = new(1);
 
+    /// <summary>Whether a script that is built into the agent needs neither a signature nor the server.</summary>
+    public bool UsesBuiltIn { get; init; }
+
     /// <summary>The path of a script whose content has the asked-for hash.</summary>
     /// <exception cref="ScriptException">It is not signed by a key this host trusts, the server has no such script, or its content has another hash.</exception>
     /// <exception cref="HttpRequestException">The server could not be asked just now.</exception>
     public async Task<string> Get(ScriptReference script, CancellationToken cancellationToken)
     {
-        trust.Check(script);
+        var builtIn = UsesBuiltIn && BuiltInScripts.Content(script.Name) is { } own && Matches(own, script) ? own : null;
+        if (builtIn is null)
+        {
+            trust.Check(script);
+        }
 
         // Many containers' jobs come at once and want the same script: the first fetches it, the others find it.
         await oneAtATime.WaitAsync(cancellationToken);
         try
         {
-            return await Find(script, cancellationToken);
+            return await Find(script, builtIn, cancellationToken);
         }
         finally
         {
@@ -35,7 +42,7 @@ internal sealed class ScriptCache(Servers servers, AgentTokens tokens, Host host
     /// <inheritdoc/>
     public void Dispose() => oneAtATime.Dispose();
 
-    private async Task<string> Find(ScriptReference script, CancellationToken cancellationToken)
+    private async Task<string> Find(ScriptReference script, byte[]? builtIn, CancellationToken cancellationToken)
     {
         var directory = Path.Combine(host.State, "scripts");
         var path = Path.Combine(directory, script.Sha256);
@@ -45,7 +52,7 @@ internal sealed class ScriptCache(Servers servers, AgentTokens tokens, Host host
         }
 
         // Missing, or damaged on disk: once from the server, and then there is nobody left to ask.
-        var content = await Fetch(script, cancellationToken);
+        var content = builtIn ?? await Fetch(script, cancellationToken);
         if (!Matches(content, script))
         {
             throw new ScriptException(JobCode.ScriptRefused, $"{ScriptSignature.Refused}{script.Name} does not match its SHA-256");

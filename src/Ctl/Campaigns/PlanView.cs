@@ -42,6 +42,11 @@ internal sealed class PlanView
             Add(0, "It only checks for updates. To install them, use --mode apply.");
         }
 
+        if (plan.WatchOnly is { } watching)
+        {
+            Add(0, $"Left out with their guests, since set to watch only: {string.Join(", ", watching)}", Color.Yellow);
+        }
+
         if (plan.MixedReleases is { } releases)
         {
             Add(0, releases, Color.Yellow);

@@ -73,6 +73,7 @@ internal sealed record AgentField(FieldKind Kind, Func<AgentRow, object?> Read)
         ["update_status"] = Text(row => row.UpdateStatus),
         ["update_failure"] = Text(row => row.UpdateFailure?.Code),
         ["reboot_required"] = new(FieldKind.Flag, row => row.RebootRequired),
+        ["watch_only"] = new(FieldKind.Flag, row => row.WatchOnly),
         ["verdict"] = Text(row => row.Verdict),
         ["packages_state"] = Text(row => row.PackagesState),
         ["restart_state"] = Text(row => row.RestartState),

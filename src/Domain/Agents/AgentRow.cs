@@ -191,6 +191,10 @@ public abstract record AgentRow
     /// <summary>The SMBIOS uuid of a VM or machine; null when there is none.</summary>
     public string? SmbiosUuid { get; init; }
 
+    /// <summary>True when the agent that would update it only watches, and changes nothing; absent otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WatchOnly { get; init; }
+
     /// <summary>Tags, Proxmox's and a person's.</summary>
     public IReadOnlyList<string> Tags { get; init; } = [];
 
@@ -293,6 +297,7 @@ public abstract record AgentRow
             SupportedUntil = node.MachineStatus?.SupportedUntil,
             PaidSupportUntil = node.PaidSupportUntil,
             NewConfigFiles = node.Patches?.NewConfigFiles,
+            WatchOnly = node.WatchesOnly,
             Tags = node.Tags,
             Notes = node.Notes,
         });

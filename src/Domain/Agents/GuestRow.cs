@@ -110,6 +110,7 @@ public sealed record GuestRow : AgentRow
             ProxmoxType = GuestIds.Spell(guest.Type),
             ProxmoxParentHost = node.Agent?.Value,
             VmAgent = guest.Agent?.Value,
+            WatchOnly = node.WatchesOnly && guest.Agent is null,
             ReplacedBy = guest.ReplacedBy?.ToString(),
             AgentlessVm = guest.Type is GuestType.Qemu ? GuestAgents.UseOf(guest) is GuestAgentUse.Updates : null,
             GuestAgent = guest.Type is GuestType.Qemu ? GuestAgents.UseOf(guest).ToString().ToLowerInvariant() : null,

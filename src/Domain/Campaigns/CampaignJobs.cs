@@ -124,7 +124,7 @@ public static class CampaignJobs
     private static bool ComesBeforeInstalling(string? code) => code is "no-repositories" or "repository-unreachable" or "repository-changed"
         or "repository-inconsistent" or "release-mismatch" or "subscription-required" or "clock" or "signature" or "would-remove"
         or "would-change-excluded" or "no-advisories" or "unsupported-option" or OperationMachine.PlanChanged
-        or JobCode.ScriptRefused or JobCode.ScriptUnavailable or JobCode.InvalidJob or JobCode.UnsupportedJob;
+        or JobCode.ScriptRefused or JobCode.ScriptUnavailable or JobCode.InvalidJob or JobCode.UnsupportedJob or JobCode.WatchOnly;
 
     // An agent looks before it acts. It reports no start when all was as asked already, or when it could not look.
     private static bool HasRunNoCommand(OperationRecord operation) =>

@@ -41,8 +41,13 @@ public static class CampaignMachine
             StartedAt = now,
             Nodes = [.. plan.Nodes.Select(node => new NodeProgress(node.Node, NodeStep.Pending) { Since = now, Deadline = now })],
         };
-        return begun.Tell(null, $"{plan.Order.RequestedBy} started the rolling update of {Wording.Count(plan.Nodes.Count, "host")}.",
-            now);
+        var started = $"{plan.Order.RequestedBy} started the rolling update of {Wording.Count(plan.Nodes.Count, "host")}.";
+        if (plan.WatchOnly is { } watching)
+        {
+            started += $" Left out, since set to watch only: {watching.Listed()}.";
+        }
+
+        return begun.Tell(null, started, now);
     }
 
     /// <summary>Takes how something ended that was asked for. What is not under way, or has ended before, is no news.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -20,6 +21,10 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
     /// <summary>Which hosts run which major release of Proxmox VE, for a person; absent unless there are several.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? MixedReleases { get; init; }
+
+    /// <summary>The hosts that are left out, with their guests, since their agents only watch; absent when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<NodeName>? WatchOnly { get; init; }
 
     /// <summary>What a person should know of the storage although it stops nothing; absent when there is nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -54,13 +59,24 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
             return Refused("canary", $"The canary {canary} is not among the hosts named.");
         }
 
-        var nodes = Ordered(order, picture, serverOn, now).Select(node => NodePlan.Of(order, node, picture, count, now)).ToArray();
+        var watching = picture.Nodes.Where(node => node.WatchesOnly && order.Mode is PatchMode.Apply).Select(node => node.Node).ToArray();
+        var wanted = Ordered(order, picture, serverOn, now).Except(watching).ToArray();
+        foreach (var node in watching)
+        {
+            if (order.Canary == node || (order.Nodes?.Contains(node) ?? wanted is []))
+            {
+                return new(order, [], count.Value?.View(), WatchingAgents.Refusal(node));
+            }
+        }
+
+        var nodes = wanted.Select(node => NodePlan.Of(order, node, picture, count, now)).ToArray();
         string[] notes = order.Mode is PatchMode.DryRun
             ? []
             : [.. CephGates.Notes(order, picture, now), .. BootGates.Notes(order, picture)];
         return new(order, nodes, count.Value?.View(), WouldLoseQuorum(order, nodes, count) ?? WouldHalt(order, nodes, count))
         {
             MixedReleases = ReleaseMoves.Describe(picture),
+            WatchOnly = watching is [] || order.Nodes is not null ? null : watching,
             StorageNotes = notes is [] ? null : notes,
         };
 

@@ -185,6 +185,10 @@ public sealed record NodePicture
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? CephRelease { get; init; }
 
+    /// <summary>Whether its agent has <see cref="Capability.WatchOnly"/>, however old the report is.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WatchesOnly { get; init; }
+
     /// <summary>Whether its word stands for the present: not older than twice its interval.</summary>
     public bool IsFresh(DateTimeOffset now) => IsFresh(At, now);
 

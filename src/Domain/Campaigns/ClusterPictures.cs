@@ -35,6 +35,7 @@ public static class ClusterPictures
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
         var release = PveReleases.MajorOf(known.Inventory?.Report?.PveVersion);
         var debian = known.Inventory?.Report?.Host?.Os?.VersionId;
+        var watchesOnly = Capability.Has(known.Inventory?.Report, Capability.WatchOnly);
         if (known is not { Spoken: true, Inventory: { Report: { } report, ReceivedAt: { } received } inventory })
         {
             return new()
@@ -44,6 +45,7 @@ public static class ClusterPictures
                 IsHeard = known.IsOnline(now),
                 PveRelease = release,
                 DebianRelease = debian,
+                WatchesOnly = watchesOnly,
             };
         }
 
@@ -77,6 +79,7 @@ public static class ClusterPictures
             MemoryFreeBytes = memory is null ? null : memory.TotalBytes - memory.UsedBytes,
             PveRelease = release,
             DebianRelease = debian,
+            WatchesOnly = watchesOnly,
             HasUnfinishedPackages = report.Host?.HasUnfinishedPackages,
             AgentVersion = report.AgentVersion,
             // The last list is kept when a newer one could not be made: it is not of now.

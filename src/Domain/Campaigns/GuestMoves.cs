@@ -257,9 +257,30 @@ public static class GuestMoves
             return OfPinned(order, node, guest, pinned);
         }
 
+        var watching = picture.Nodes.FirstOrDefault(
+            other => other.WatchesOnly && other.Node != node.Node && guest.Route?.Barred.ContainsKey(other.Node) is not true);
+        if (watching is not null)
+        {
+            return OfWatchingTarget(order, node, guest, watching.Node);
+        }
+
         return ReleaseMoves.AgainstHa(guest, node.Node, picture, isUpgraded: order.ByHand) is { } down
             ? OfMixedReleases(order, node, guest, down)
             : new(ByHa(node, guest), null);
+    }
+
+    // HA chooses the target, and no agent there is asked.
+    private static Decision OfWatchingTarget(CampaignOrder order, NodePicture node, GuestPicture guest, NodeName watching)
+    {
+        if (order.HaPinned is HaPinned.Stop && !guest.IsServer)
+        {
+            return OfPinned(order, node, guest, $"HA could choose {watching}, which is set to watch only");
+        }
+
+        var reason = $"HA could move {Named(guest)} to {watching}, which is set to watch only.";
+        var stop = guest.IsServer ? string.Empty : " Or ask for ha_pinned \"stop\" to have HA stop it first and start it again afterwards.";
+        var cure = $"End watch only there, or move the guest yourself.{stop}";
+        return new(Move(guest, GuestWay.Ha, reason), new(Gates.HaPinned, GateVerdict.Never, $"{reason} {cure}"));
     }
 
     // HA chooses the target, and knows nothing of releases. A service that it has stopped stays where it is.

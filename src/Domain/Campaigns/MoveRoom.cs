@@ -63,6 +63,11 @@ internal sealed class MoveRoom(CampaignOrder order, NodeName from, ClusterPictur
             return new(node.Node, barred, null);
         }
 
+        if (node.WatchesOnly)
+        {
+            return new(node.Node, "that host is set to watch only", null);
+        }
+
         if (!node.IsFresh(now))
         {
             return new(node.Node, "it is not known how that host is", null) { IsSilent = true };

@@ -17,6 +17,10 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Downloads { get; init; }
 
+    /// <summary>True when its agent refuses all that changes a machine.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WatchOnly { get; init; }
+
     /// <summary>Reads them from an inventory; null without one.</summary>
     public static ProtectionMeans? Of(Inventory? inventory)
     {
@@ -25,6 +29,7 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
             return null;
         }
 
+        var watchesOnly = Capability.Has(inventory, Capability.WatchOnly);
         var forBackups = inventory.Storages?.Where(storage => storage.Content.Contains("backup") && storage.Status is not "disabled");
         return new(
             Capability.Has(inventory, Capability.Protection),
@@ -32,7 +37,8 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
             forBackups?.Select(storage => storage.Name).ToArray())
         {
             RunsUpdateCommands = Capability.Has(inventory, Capability.UpdateCommands),
-            Downloads = Capability.Has(inventory, Capability.Downloads),
+            Downloads = Capability.Has(inventory, Capability.Downloads) && !watchesOnly,
+            WatchOnly = watchesOnly,
         };
     }
 }

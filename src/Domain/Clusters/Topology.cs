@@ -203,6 +203,10 @@ public sealed record NodeView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ProtectionMeans? Means { get; init; }
 
+    /// <summary>True when its agent changes nothing, neither there nor in its guests.</summary>
+    [JsonIgnore]
+    public bool WatchesOnly => Means is { WatchOnly: true };
+
     /// <summary>The host's facts; null when not known.</summary>
     public HostSeen? Host { get; init; }
 

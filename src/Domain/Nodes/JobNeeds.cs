@@ -42,6 +42,11 @@ public static class JobNeeds
     /// <summary>Says why a node's agent can't take a job; null when it can.</summary>
     public static Refusal? Unmet(Job job, NodeName node, Inventory? inventory)
     {
+        if (Capability.Has(inventory, Capability.WatchOnly) && WatchOnly.Admit(job) is null)
+        {
+            return WatchingAgents.Refusal(node);
+        }
+
         if (All.FirstOrDefault(need => need.IsOf(job) && !Capability.Has(inventory, need.Capability)) is not { } unmet)
         {
             return ApplicationNeeds.Unmet(job, node, inventory) ?? NotAllowed(job, node, inventory);

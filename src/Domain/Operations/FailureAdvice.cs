@@ -173,6 +173,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             "On its page, choose a backup or an update without protection. Or remove the cause: nannyctl diagnose shows how."),
         ["commands-not-allowed"] = new("was not updated: commands are not allowed in it",
             "Allow commands in its guest settings, and set update_commands: true in the agent's configuration."),
+        ["watch-only"] = new("was left alone: its agent is set to watch only",
+            $"To end that, run \"{WatchOnly.EndLine}\" on the agent's machine."),
         ["command-before-failed"] = new("was not updated",
             "Read the task's output. Fix the command before the update in the guest settings, or what it has failed at."),
         ["command-after-failed"] = new("needs attention",

@@ -106,6 +106,11 @@ public static class ProtectionGaps
 
     private static bool IsUpdatedFromHere(Target updated)
     {
+        if (updated.Node.WatchesOnly)
+        {
+            return false;
+        }
+
         if (updated.Guest is not { } guest)
         {
             return true;
@@ -128,6 +133,12 @@ public static class ProtectionGaps
         if (!policy.Saves())
         {
             return null;
+        }
+
+        if (outside.Node.WatchesOnly)
+        {
+            var host = NameOf(outside.Node);
+            return new($"its host {host} is set to watch only, and makes no snapshot or backup", [], [$"On {host}: {WatchOnly.EndLine}"]);
         }
 
         NodeView[] involved = [outside.Node, updated.Node];

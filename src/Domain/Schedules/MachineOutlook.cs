@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Domain.Schedules;
@@ -86,6 +87,7 @@ public sealed record MachineOutlook(string Id, string Name, OutlookKind Kind, st
             var cause = reason.Code switch
             {
                 GuestAgents.RequiresAgent when row is not GuestRow { NotCovered: not null } => "this VM has no agent",
+                JobCode.WatchOnly => "watch only",
                 "not-running" => "it is not running",
                 _ when gap?.Message == reason.Message => gap.Cause,
                 _ => reason.Message.TrimEnd('.'),

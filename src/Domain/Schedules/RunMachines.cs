@@ -14,10 +14,16 @@ public static class RunMachines
         .. targets.GroupBy(target => target.Id).SelectMany(tasks => HasSeveral(tasks) ? [Merged([.. tasks])] : tasks.ToArray()),
     ];
 
-    /// <summary>True for applications that are left out since no administrator, or no agent, allows their commands.</summary>
-    public static bool IsNotAllowed(RunTarget target) =>
-        target is { Status: TargetStatus.Skipped, Reason.Code: JobCode.CommandsNotAllowed }
-        && UpdateSourceKind.Of(target.Source).NeedsCommands;
+    /// <summary>
+    /// True for a machine that is left out since its agent only watches, and for applications that are since no administrator, or no
+    /// agent, allows their commands.
+    /// </summary>
+    public static bool IsNotAllowed(RunTarget target) => target.Status is TargetStatus.Skipped && target.Reason?.Code switch
+    {
+        JobCode.WatchOnly => true,
+        JobCode.CommandsNotAllowed => UpdateSourceKind.Of(target.Source).NeedsCommands,
+        _ => false,
+    };
 
     /// <summary>True for a target that is skipped as people have set it up, and so needs nobody.</summary>
     public static bool IsOnPurpose(RunTarget target) =>

@@ -23,7 +23,7 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
         {
             if (member.Gap(scopes, AskedFor(member)) is { StopsUpdates: true } gap)
             {
-                refusals[member.Target.Id] = new(JobCode.NoProtection, gap.Message);
+                refusals[member.Target.Id] = new(member.Around?.WatchOnly?.Code ?? JobCode.NoProtection, gap.Message);
             }
         }
 

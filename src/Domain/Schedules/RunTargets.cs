@@ -73,12 +73,13 @@ public static class RunTargets
         return target.Skip(active?.Reason ?? new(JobCode.TooLate, $"It may take {minutes} min. Less time is left in the window."));
     }
 
-    /// <summary>Lists the machines that a schedule is for, also those that need nothing now.</summary>
+    /// <summary>Lists the machines that a schedule may change, also those that need nothing now.</summary>
     internal static IEnumerable<FleetMember> Chosen(Schedule schedule, IEnumerable<FleetMember> fleet)
     {
         var filter = FilterOf(schedule);
         return fleet
             .Where(member => member.IsIn(schedule.Clusters) && CanBeMeant(schedule.Action, member) && IsChosen(schedule, filter, member))
+            .Where(member => !member.Target.Node.WatchesOnly)
             .Where(member => schedule.Campaign?.Nodes?.Contains(member.Target.Node.Name) is not false);
     }
 
@@ -137,7 +138,8 @@ public static class RunTargets
         }
 
         var isWorse = schedule.Action is ScheduleAction.Check ? null : FollowUpProbes.WatchOf(machine)?.LeftAlone(member.Name);
-        return target.Skip(NotAllowed(schedule, source, member) ?? isWorse ?? Unfit(schedule, machine) ?? cannotPatch);
+        var watchOnly = schedule.Action is ScheduleAction.Check ? null : machine.WatchOnly;
+        return target.Skip(watchOnly ?? NotAllowed(schedule, source, member) ?? isWorse ?? Unfit(schedule, machine) ?? cannotPatch);
     }
 
     // Its installation would be refused in every run.
@@ -196,7 +198,8 @@ public static class RunTargets
     {
         { IsHost: true } when schedule.Action is ScheduleAction.Reboot => new(IsHost, "Hosts are restarted by a rolling update."),
         _ when !target.Node.IsReporting => new("agent-offline", $"The agent of {target.Node.Name} does not report."),
-        { Guest: { Type: GuestType.Lxc, Status: GuestStatus.Stopped } } when schedule.Patch.StartStopped => null,
+        { Guest: { Type: GuestType.Lxc, Status: GuestStatus.Stopped } } when schedule.Patch.StartStopped && !target.Node.WatchesOnly =>
+            null,
         { Guest: { Status: GuestStatus.Stopped or GuestStatus.Paused } guest } => new("not-running", $"{guest.Name} is not running."),
         _ => null,
     };

@@ -158,7 +158,7 @@ public static class RunWork
     /// <summary>True for work that has ended before it changed anything, and that a run counts as skipped.</summary>
     internal static bool IsUntried(OperationRecord operation) => operation.Status is OperationStatus.Cancelled
         || operation.Failure?.Code is JobCode.TooLate or JobCode.Locked or JobCode.HaMoving or JobCode.NeverRan
-            or OperationMachine.PlanChanged or RestartGates.NotReady;
+            or OperationMachine.PlanChanged or RestartGates.NotReady or JobCode.WatchOnly;
 
     private static BatchTarget InBatch(RunTarget target)
     {

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
@@ -30,6 +31,10 @@ public sealed record Target(ClusterId Cluster, string ClusterName, NodeView Node
         { Machine.Vm: { } vm } => NumberClaims.Refused(vm.Vmid, vm.ClaimedBy),
         _ => null,
     };
+
+    /// <summary>Why nothing is changed in it: its agent only watches. Null when that does not.</summary>
+    [JsonIgnore]
+    public Refusal? WatchOnly => Node.WatchesOnly ? WatchingAgents.Refusal(Node.Name) : null;
 
     /// <summary>The one id that always means this: a guest's id, or the agent of a host or machine.</summary>
     public string Id => Guest?.Id ?? Node.Agent?.Value ?? $"{Cluster}/{Node.Name}";

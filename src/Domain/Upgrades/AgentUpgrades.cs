@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Upgrades;
 
@@ -11,7 +12,7 @@ public sealed record AgentUpgrades
     /// <summary>How long an upgrade waits for its host's other jobs, and how long it may then run.</summary>
     public static readonly TimeSpan UpgradeTimeout = TimeSpan.FromMinutes(15);
 
-    /// <summary>In their order. The first one has its turn from when its job has a <see cref="Protocol.Jobs.Job.StartBy"/>.</summary>
+    /// <summary>In their order. The first one has its turn from when its job has a <see cref="Job.StartBy"/>.</summary>
     public IReadOnlyList<OutboxEntry> Waiting { get; init; } = [];
 
     /// <summary>Whether the first one has its turn with no campaign beside it, and so may be at its node.</summary>
@@ -33,6 +34,8 @@ public sealed record AgentUpgrades
             _ when target.Guest is not null => new Refusal("no-agent", $"{target.Guest.Name} is a guest. Name its host, {name}."),
             null => new Refusal("not-packaged", "This server was not installed as a package, so it can't upgrade agents."),
             _ when !IsOlder(has, version) => new Refusal("up-to-date", $"The agent of {name} has version {has} already."),
+            _ when target.Node.WatchesOnly => new Refusal(JobCode.WatchOnly,
+                $"{name} is set to watch only, so the server can't upgrade its agent. Run the install line there again."),
             _ when !target.Node.IsReporting => new Refusal("agent-offline", $"{name} does not report. Start its agent first."),
             _ when !IsPackaged(has) => new Refusal("not-packaged",
                 $"The agent of {name} was not installed as a package. Run the install line there once."),

@@ -41,6 +41,12 @@ public static class OperationStart
         target = await grains.Inside(target);
         var route = PatchRoutes.Of(target);
 
+        var startsGuest = order.StartStopped && target.Guest?.Status is GuestStatus.Stopped;
+        if (target.WatchOnly is { } watchOnly && (startsGuest || order.Work is not (WorkKind.Check or WorkKind.ReleasePlan)))
+        {
+            return watchOnly;
+        }
+
         // For a VM, what keeps its packages from being updated is not the reason.
         var isOfRelease = order.Work.IsOfRelease();
         if (isOfRelease && !(route.IsRefused && target.Guest?.Type is GuestType.Lxc) && ReleaseSource.Refused(target, now) is { } noUpgrade)
@@ -85,7 +91,7 @@ public static class OperationStart
         var rules = await settings.For(ExceptionTarget.Of(target.Cluster, route.Value.Vmid, route.Value.Node));
 
         // An administrator's script may not know that nothing is to be installed. None takes the place of a release upgrade.
-        var customScripts = order.Work is WorkKind.ServiceRestart || isOfRelease ? [] : rules.Scripts;
+        var customScripts = order.Work is WorkKind.ServiceRestart || isOfRelease || target.Node.WatchesOnly ? [] : rules.Scripts;
         var script = customScripts.SelectScript(settings.Keys, source.Value, route.Value);
         if (script.IsRefused)
         {
@@ -159,6 +165,13 @@ public static class OperationStart
         if (isIgnored && !ready.IsRefused && ready.Value.Operation.Protection?.Saves() is not true)
         {
             return ProtectionScopes.NoGuest(route.Value.Name);
+        }
+
+        // A VM's own agent installs, but its host makes the snapshot.
+        if (ready.Value?.Operation.Protection is { } protection && protection.Saves() && protection.IsRequired()
+            && target.Machine?.Vm is { } vm && await grains.Find(vm.Guest, Sight.All) is [{ WatchOnly: { } ofHost }])
+        {
+            return ofHost;
         }
 
         return ready;

@@ -39,8 +39,8 @@ public static class AcceptRequests
             var release = FollowUpProbes.Settle(id.Derive("release"), guest, update, person, now);
             var queued = release.IsRefused ? release.Refusal : await grains.Queue(release.Value);
 
-            // An agent that is too old for this has kept nothing.
-            if (inLedger is null || queued.Refusal is { Code: not JobCode.UnsupportedJob })
+            // An agent that is too old for this has kept nothing, and one that only watches removes nothing.
+            if (inLedger is null || queued.Refusal is { Code: not (JobCode.UnsupportedJob or JobCode.WatchOnly) })
             {
                 return queued;
             }

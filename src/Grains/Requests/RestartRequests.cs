@@ -27,6 +27,11 @@ public static class RestartRequests
     public static async Task<(Outcome<OperationRecord> Started, IReadOnlyList<GateResult> Gates)> StartRestart(
         this IGrainFactory grains, OutboxEntry entry, Target target, bool force, TimeProvider clock, Sight? sight = null)
     {
+        if (target.WatchOnly is { } watchOnly)
+        {
+            return (watchOnly, []);
+        }
+
         if (!force)
         {
             var gates = await grains.LookBeforeRestart(entry.Operation, clock, sight ?? Sight.All);

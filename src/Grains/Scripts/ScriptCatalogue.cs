@@ -18,32 +18,6 @@ public static class ScriptCatalogue
     /// <summary>All scripts, by name.</summary>
     public static IReadOnlyList<Script> All { get; } = [.. Scripts.Values.OrderBy(script => script.Reference.Name, StringComparer.Ordinal)];
 
-    // The files that together are one script.
-    private static string[] PartsOf(string name) => name switch
-    {
-        "apt-update.sh" =>
-        [
-            "common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh",
-            "apt-commands.sh", "apt-sources.sh", "apt-install.sh", "apt-security.sh", "apt-removals.sh", "apt-list.sh", name,
-        ],
-        "release-update.sh" =>
-        [
-            "common.sh", "helper-script.sh", "apt-commands.sh", "apt-install.sh", "apt-removals.sh", "release-document.sh",
-            "release-sources.sh", "release-lists.sh", "release-keys.sh", "release-plan.sh", "release-traps.sh", "release-install.sh", name,
-        ],
-        "dnf-update.sh" or "zypper-update.sh" =>
-            ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", "rpm.sh", name],
-        "compose-update.sh" =>
-        [
-            "common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh",
-            "compose-containers.sh", "compose-files.sh", "compose-jobs.sh", "compose-addresses.sh", "compose-projects.sh",
-            "compose-install.sh", name,
-        ],
-        "podman-update.sh" => ["common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh", name],
-        "application-update.sh" => ["common.sh", "applications.sh", "helper-script.sh", "helper-sources.sh", "helper-states.sh", name],
-        _ => ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", name],
-    };
-
     // Takes the place of the empty function in common.sh.
     private static string FindSources()
     {
@@ -54,11 +28,9 @@ public static class ScriptCatalogue
     private static FrozenDictionary<string, Script> Load()
     {
         var assembly = Assembly.GetExecutingAssembly();
-        return assembly.GetManifestResourceNames().Where(name => name.EndsWith("-update.sh", StringComparison.Ordinal)).Select(name =>
+        return assembly.GetManifestResourceNames().Where(ScriptParts.IsScript).Select(name =>
         {
-            // The last part runs the script, so all functions stand before it.
-            var parts = PartsOf(name);
-            byte[] bytes = [.. parts[..^1].SelectMany(Read), .. Encoding.UTF8.GetBytes(FindSources()), .. Read(parts[^1])];
+            var bytes = ScriptParts.Join(name, Read, Encoding.UTF8.GetBytes(FindSources()));
             return new Script(new(name, Convert.ToHexStringLower(SHA256.HashData(bytes))), bytes);
         }).ToFrozenDictionary(script => script.Reference.Name, StringComparer.Ordinal);
 

@@ -39,6 +39,9 @@ public static class Capability
     /// <summary>Running unsigned commands in guests. Not in <see cref="All"/>: the agent's configuration has to allow it.</summary>
     public const string UpdateCommands = "update-commands";
 
+    /// <summary>Refusing all that changes a machine. Not in <see cref="All"/>: the agent's configuration has to ask for it.</summary>
+    public const string WatchOnly = "watch-only";
+
     /// <summary>Release upgrades of containers.</summary>
     public const string ReleaseUpgrades = "release-upgrades";
 

@@ -87,6 +87,9 @@ public static class JobCode
     /// <summary>It needs an unsigned command, and the server's settings or the agent's configuration do not allow that.</summary>
     public const string CommandsNotAllowed = "commands-not-allowed";
 
+    /// <summary>The agent's configuration says <c>watch_only: true</c>. Nothing of the job has run.</summary>
+    public const string WatchOnly = "watch-only";
+
     /// <summary>The command before the update has failed, so nothing was installed.</summary>
     public const string CommandBeforeFailed = "command-before-failed";
 

@@ -1,0 +1,71 @@
+using System.CommandLine;
+using System.Text;
+using NannyOrleans.Agent.Configuration;
+using NannyOrleans.Agent.Linux;
+using NannyOrleans.Readers;
+
+namespace NannyOrleans.Agent.Commands;
+
+/// <summary><c>nannyagent set</c>: switches one permission in the configuration, and keeps its other lines.</summary>
+internal static class SetCommand
+{
+    /// <summary>Makes the command.</summary>
+    public static Command Create(Func<ParseResult, Terminal> terminalOf, Option<string> config)
+    {
+        var key = new Argument<string>("KEY") { Description = "watch_only or update_commands." };
+        var value = new Argument<string>("VALUE") { Description = "true or false." };
+        const string What = "Set what this host allows, in its configuration file. It counts after: systemctl restart nannyagent";
+        var command = new Command("set", What) { key, value, config };
+        command.SetAction(parsed => Run(terminalOf(parsed), parsed.GetValue(key)!, parsed.GetValue(value)!, parsed.GetValue(config)!));
+        return command;
+    }
+
+    private static int Run(Terminal terminal, string typedKey, string typedValue, string configPath)
+    {
+        string[] keys = ["watch_only", "update_commands"];
+        if (Array.Find(keys, known => TypedValue.IsName(typedKey, known)) is not { } key)
+        {
+            return terminal.Fail(AgentCommands.WrongUse, $"KEY: '{PlainText.Of(typedKey, 80)}' is neither watch_only nor update_commands");
+        }
+
+        if (TypedValue.StrictBoolean(typedValue, out var isOn) is { } wrong)
+        {
+            return terminal.Fail(AgentCommands.WrongUse, $"VALUE: {wrong}");
+        }
+
+        var line = $"{key}: {(isOn ? "true" : "false")}";
+        var path = terminal.Host.At(Path.GetFullPath(configPath));
+        try
+        {
+            Replace(File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path, key, line);
+        }
+        catch (ConfigException e)
+        {
+            return terminal.Fail(AgentCommands.WrongUse, $"{e.Message}\nNothing was changed. Write this line yourself: {line}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return terminal.Fail(AgentCommands.Failed, e.Message);
+        }
+
+        terminal.Output.WriteLine($"{path} has {line}. It counts from the agent's next start.");
+        return AgentCommands.Done;
+    }
+
+    private static void Replace(string path, string key, string line)
+    {
+        var others = SavedText.Decode(File.ReadAllBytes(path)).TrimEnd('\n').Split('\n').Where(other => !Sets(other, key));
+        var text = $"{string.Join('\n', others)}\n{line}\n";
+        AgentConfig.Parse(path, text); // the agent must still start with it
+
+        var mode = File.GetUnixFileMode(path);
+        DurableFile.Write(path, Encoding.UTF8.GetBytes(text));
+        File.SetUnixFileMode(path, mode);
+    }
+
+    private static bool Sets(string line, string key)
+    {
+        var end = line.IndexOfAny([':', '=']);
+        return end > 0 && TypedValue.IsName(line[..end].Trim(), key);
+    }
+}
