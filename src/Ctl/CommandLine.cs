@@ -78,6 +78,7 @@ internal static class CommandLine
             root.Subcommands.Add(command);
         }
 
+        Help.Install(root);
         NumberOptions.TakeUnits(root);
         return root;
     }

@@ -51,12 +51,12 @@ internal static class CampaignCommands
     {
         const string Description = "Show what a rolling update would do: updates, restarts and downtime. Changes nothing. "
             + "Exit code 3: it could not be started.";
-        var order = new OrderOptions(needsMode: false);
+        var order = new OrderOptions();
         var at = LaterCommands.At("Name the freezes for a start at this time");
         var command = order.AddTo(new("plan", Description) { Cluster, at, TimeOption.Zone(), Listing.Option });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var body = LaterCommands.With(order.Read(parsed, Body.Of(new CampaignRequest(Mode: "apply"))), at.Read(parsed));
+            var body = LaterCommands.With(order.Request(parsed), at.Read(parsed));
             await at.SayOnStandardError(parsed);
             await order.WindowEnd.SayOnStandardError(parsed);
             var plan = await server.Post<CampaignPlan>($"{Path(parsed)}/plan", body, cancellation);
@@ -78,7 +78,7 @@ internal static class CampaignCommands
     private static Command Start()
     {
         const string Description = "Start a rolling update and watch it. Exit code 0: all done, 3: it halted, was ended or skipped a host.";
-        var order = new OrderOptions(needsMode: true);
+        var order = new OrderOptions();
         var at = LaterCommands.At("Start later, within 30 days");
         var detach = new Option<bool>("--detach") { Description = "Print the rolling update's id and do not wait." };
         var command = order.AddTo(new("start", Description) { Cluster, at, TimeOption.Zone(), detach });
@@ -86,14 +86,14 @@ internal static class CampaignCommands
         {
             if (at.Read(parsed) is { } start)
             {
-                var body = LaterCommands.With(order.Read(parsed), start);
+                var body = LaterCommands.With(order.Request(parsed), start);
                 var planned = await server.Post<PlannedCampaign>($"{Path(parsed)}/planned", body, cancellation);
                 SayPlanned(planned.Value, parsed.GetValue(Cluster)!, start.Zone, onlyId: parsed.GetValue(detach));
                 return ExitCodes.Done;
             }
 
             await order.WindowEnd.SayOnStandardError(parsed);
-            var id = (await server.Post<CampaignView>(Path(parsed), order.Read(parsed), cancellation)).Value.Id.Value;
+            var id = (await server.Post<CampaignView>(Path(parsed), order.Request(parsed), cancellation)).Value.Id.Value;
             if (parsed.GetValue(detach))
             {
                 Console.WriteLine(Safe.Line(id));

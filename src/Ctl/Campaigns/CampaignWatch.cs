@@ -1,5 +1,6 @@
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Readers;
 using Spectre.Console;
 
 namespace NannyOrleans.Ctl.Campaigns;
@@ -62,6 +63,7 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
     private Task InLines(CancellationToken cancellation)
     {
         writesLines = true;
+        console.WriteLine($"Times are in the zone {Zones.Local().Id}.");
         return Follow(happened => console.WriteLine(CampaignDisplay.Line(happened)), cancellation);
     }
 

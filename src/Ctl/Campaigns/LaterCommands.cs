@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json.Nodes;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Ctl.Listings;
@@ -66,12 +65,13 @@ internal static class LaterCommands
 
             if (meant is not [var only])
             {
-                var lines = meant.Select(planned => $"{Clock(planned.StartAt)}  {planned.Id}");
+                var lines = meant.Select(planned => $"{Times.Exact(planned.StartAt, TimeForm.Minute)}  {planned.Id}");
                 throw CtlFailure.Usage($"Several are planned for {found.Name}. Name one by its id:\n{string.Join('\n', lines)}");
             }
 
             await server.Do(HttpMethod.Post, $"{Path}/{Uri.EscapeDataString(only.Id.Value)}/cancel", null, cancellation);
-            Console.WriteLine(Safe.Line($"The rolling update of {found.Name} at {Clock(only.StartAt)} is cancelled."));
+            var start = Times.Exact(only.StartAt, TimeForm.Minute);
+            Console.WriteLine(Safe.Line($"The rolling update of {found.Name} on {start} is cancelled."));
             return ExitCodes.Done;
         }));
         return command;
@@ -106,10 +106,7 @@ internal static class LaterCommands
         string Line(PlannedCampaign planned)
         {
             var status = planned.Status is PlannedStatus.Waiting ? "Planned" : "Not started";
-            return $"{status}: {NameOf(planned)} at {Clock(planned.StartAt)}. {planned.Reason}".TrimEnd();
+            return $"{status}: {NameOf(planned)} on {Times.Exact(planned.StartAt, TimeForm.Minute)}. {planned.Reason}".TrimEnd();
         }
     }
-
-    /// <summary>An instant in local time, to the minute.</summary>
-    public static string Clock(DateTimeOffset at) => at.ToLocalTime().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
 }

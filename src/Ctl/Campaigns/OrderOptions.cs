@@ -1,3 +1,5 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Readers;
 
@@ -6,11 +8,9 @@ namespace NannyOrleans.Ctl.Campaigns;
 /// <summary>What a campaign is to do, as options. Each is a field of the request; what is not given is left to the server, and so is what is wrong with it.</summary>
 internal sealed class OrderOptions : BodyOptions
 {
-    /// <param name="needsMode">False for a plan, which changes nothing.</param>
-    public OrderOptions(bool needsMode)
+    public OrderOptions()
     {
-        var modes = "apply installs updates, dry-run only checks for them.";
-        Text("--mode", needsMode ? modes : $"{modes} Default: apply.", "MODE", nameof(CampaignRequest.Mode)).Required = needsMode;
+        Text("--mode", "apply (default) installs updates, dry-run only checks for them.", "MODE", nameof(CampaignRequest.Mode));
         List("--node", "A host; repeat for several, in their order. Default: all, in the order that disturbs least.",
             "HOST", nameof(CampaignRequest.Nodes));
         Text("--canary", "A host that goes first and is watched before the next.", "HOST", nameof(CampaignRequest.Canary));
@@ -62,4 +62,7 @@ internal sealed class OrderOptions : BodyOptions
     }
 
     public TimeOption WindowEnd { get; }
+
+    /// <summary>The request. The API has no default for the mode.</summary>
+    public JsonObject Request(ParseResult parsed) => Read(parsed, Body.Of(new CampaignRequest(Mode: "apply")));
 }

@@ -39,12 +39,15 @@ internal static class Times
         return past ? $"{length} ago" : $"in {length}";
     }
 
-    /// <summary>The time where the reader is.</summary>
+    /// <summary>The day, or the time with its zone, where the reader is. All commands write a time this way.</summary>
     public static string Exact(DateTimeOffset at, TimeForm form) =>
-        at.ToLocalTime().ToString(form is TimeForm.Day ? "yyyy-MM-dd" : "yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
+        form is TimeForm.Day
+            ? at.ToLocalTime().ToString("d MMM yyyy", CultureInfo.InvariantCulture)
+            : TimeWords.Moment(at, Zones.Local());
 
     /// <summary>An end as a person reads it: the last day, with the time unless the whole day is meant.</summary>
-    public static string End(DateTimeOffset end) => TimeWords.End(end, TimeZoneInfo.Local);
+    public static string End(DateTimeOffset end) =>
+        Exact(end, end.ToLocalTime() is { Hour: 23, Minute: 59 } ? TimeForm.Day : TimeForm.Minute);
 
     /// <summary>A moment as the API takes it.</summary>
     public static string ForServer(DateTimeOffset at) => at.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);

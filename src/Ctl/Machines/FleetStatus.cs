@@ -61,6 +61,15 @@ internal sealed record FleetStatus(
     /// <summary>Names of machines whose vulnerabilities are not known, although advisories are on.</summary>
     public IReadOnlyList<string> VulnerabilitiesUnknown { get; init; } = [];
 
+    /// <summary>The clusters, for their quorum and their errors.</summary>
+    public IReadOnlyList<ClusterOverview> Clusters { get; init; } = [];
+
+    /// <summary>Names of clusters that are known to have no quorum.</summary>
+    public IReadOnlyList<string> NoQuorum => [.. Clusters.Where(cluster => cluster.Quorate is false).Select(cluster => cluster.Name)];
+
+    /// <summary>Names of hosts and machines whose agent only watches.</summary>
+    public IReadOnlyList<string> WatchOnly { get; init; } = [];
+
     /// <summary>The numbers.</summary>
     /// <param name="summary">What the server counts.</param>
     /// <param name="restartNeeded">Machines that need a restart.</param>
@@ -108,6 +117,15 @@ internal sealed record FleetStatus(
             [.. notFine.Where(machine => machine.Row.Facets is { } facets && facet(facets).Code == code).Select(machine => machine.Name)];
     }
 
+    /// <summary>The errors of clusters, beside lost quorum and silent hosts, each with its cluster's name.</summary>
+    public string[] ClusterErrors() =>
+    [
+        .. from cluster in Clusters
+           from alert in cluster.Alerts ?? []
+           where alert is { Level: AlertLevel.Error, Code: not ("quorum" or "node-offline") }
+           select $"{cluster.Name}: {alert.Text}",
+    ];
+
     /// <summary>The verdicts in one line; null when all machines are fine, or the server has no verdicts.</summary>
     public string? VerdictLine()
     {
@@ -127,7 +145,7 @@ internal sealed record FleetStatus(
         return "Machines: " + string.Join(", ", present.Select(state => $"{state.Number} {state.Words}"));
     }
 
-    /// <summary>The first line a person reads.</summary>
+    /// <summary>The first line a person reads when nothing has failed.</summary>
     public string Summary()
     {
         // This line is about packages. Two numbers must not have one name.

@@ -41,6 +41,11 @@ internal static class MachineCommands
                 listing.Say(line);
             }
 
+            if (WatchOnlyLine.Of(WatchOnlyLine.Hosts(rows.Select(row => new Machine(row)))) is { } watchOnly)
+            {
+                listing.Say(watchOnly);
+            }
+
             return ExitCodes.Done;
         }));
         return command;

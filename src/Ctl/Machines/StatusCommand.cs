@@ -17,7 +17,7 @@ internal static class StatusCommand
     {
         var command =
             new Command("status",
-                "Show the Overview: what needs updates or a restart, what has failed, and what runs.") { Listing.Option };
+                "Show the Overview: what has failed, what needs updates or a restart, and what runs.") { Listing.Option };
         command.Aliases.Add("overview");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
@@ -38,6 +38,11 @@ internal static class StatusCommand
                 status = status.With(verdicts, [.. await WithVulnerable(server, filter, cancellation)]);
             }
 
+            status = status with
+            {
+                Clusters = [.. (await server.List<ClusterOverview>("api/clusters", cancellation)).Select(cluster => cluster.Value)],
+                WatchOnly = await Watching(server, cancellation),
+            };
             var tasks = await TaskCommands.List(server, "per_page=1000&status=pending,running", cancellation);
             var campaigns = (await server.List<CampaignView>("api/campaigns", cancellation))
                 .Where(campaign => campaign.Value.Status is not (CampaignStatus.Completed or CampaignStatus.Aborted)).ToArray();
@@ -65,6 +70,18 @@ internal static class StatusCommand
         }
     }
 
+    private static async Task<string[]> Watching(NannyServer server, CancellationToken cancellation)
+    {
+        try
+        {
+            return WatchOnlyLine.Hosts(await Where(server, "watch_only==true&&proxmox_role!='guest'", cancellation));
+        }
+        catch (CtlFailure failure) when (failure.Fields?.ContainsKey("filter") is true) // an earlier server refuses this field
+        {
+            return [];
+        }
+    }
+
     private static async Task<IEnumerable<Machine>> Where(NannyServer server, string filter, CancellationToken cancellation) =>
         (await server.ListAll<AgentRow>($"api/agents?sort=name&filter={Uri.EscapeDataString(filter)}", cancellation))
             .Select(row => new Machine(row));
@@ -84,6 +101,21 @@ internal static class StatusCommand
             return;
         }
 
+        // Errors come first, the worst on top.
+        Some("No quorum: ", status.NoQuorum);
+        Some("Agent does not report: ", status.Silent);
+        Some("Error in cluster ", status.ClusterErrors());
+        Some("Rolling update: ", [.. campaigns.Where(IsHalted).Select(ProgressOf)]);
+        Some("Rollback failed: ", failures.RollbackFailed);
+        Some("Last installation failed: ", failures.Failed);
+        Some("Update undone: ", failures.RolledBack);
+        if (failures.Failed.Concat(failures.RollbackFailed).Concat(failures.RolledBack).FirstOrDefault() is { } first)
+        {
+            listing.Say($"  To see the cause: nannyctl task {failures.Task ?? $"--last --machine {first}"}");
+        }
+
+        Some("Vulnerabilities known to be exploited: ", status.Exploited);
+        Some("Release has ended: ", status.ReleaseEnded);
         listing.Say(status.Summary());
         if (status.VerdictLine() is { } verdicts)
         {
@@ -95,7 +127,6 @@ internal static class StatusCommand
             listing.Say(sentence);
         }
 
-        Some("Vulnerabilities known to be exploited: ", status.Exploited);
         Some("Vulnerabilities with a fix: ", status.Vulnerable);
         Some("Runs software that gets no more updates: ", status.Unmaintained);
         Some("Vulnerabilities not checked: ", status.VulnerabilitiesUnknown);
@@ -104,22 +135,12 @@ internal static class StatusCommand
             listing.Say("  To see them: nannyctl vulnerabilities");
         }
 
-        Some("Release has ended: ", status.ReleaseEnded);
         Some("Release ends soon: ", status.ReleaseEnds);
         Some("Fixes can't arrive: ", status.NoFixes);
         Some("Images or applications need work: ", status.ApplicationsOld);
         Some("Images or applications not checked: ", status.ApplicationsUnknown);
-        Some("Last installation failed: ", failures.Failed);
-        Some("Update undone: ", failures.RolledBack);
-        Some("Rollback failed: ", failures.RollbackFailed);
-        if (failures.Failed.Concat(failures.RollbackFailed).Concat(failures.RolledBack).FirstOrDefault() is { } first)
-        {
-            listing.Say($"  To see the cause: nannyctl task {failures.Task ?? $"--last --machine {first}"}");
-        }
-
         Some("Restart needed: ", status.RestartNeeded);
         Some("Old code still runs: ", status.OldCode);
-        Some("Agent does not report: ", status.Silent);
         Some("VMs without an agent: ", status.WithoutAgent is 0 ? [] : [$"{status.WithoutAgent}"]);
         if (status.WithoutAgent > 0)
         {
@@ -127,7 +148,12 @@ internal static class StatusCommand
         }
 
         Some("Containers from images, not updated: ", status.Images is 0 ? [] : [$"{status.Images}"]);
-        Some("Rolling update: ", [.. campaigns.Select(ProgressOf)]);
+        if (WatchOnlyLine.Of(status.WatchOnly) is { } watchOnly)
+        {
+            listing.Say(watchOnly);
+        }
+
+        Some("Rolling update: ", [.. campaigns.Where(campaign => !IsHalted(campaign)).Select(ProgressOf)]);
         Some("Running: ",
             [.. tasks.GroupBy(task => task.Title).Select(kind => $"{kind.Key} on {Sentences.Some([.. kind.Select(task => task.Name)])}")]);
 
@@ -139,6 +165,8 @@ internal static class StatusCommand
             }
         }
     }
+
+    private static bool IsHalted(Answer<CampaignView> campaign) => campaign.Value.Status is CampaignStatus.Halted;
 
     private static string ProgressOf(Answer<CampaignView> campaign)
     {

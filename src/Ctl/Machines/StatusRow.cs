@@ -60,4 +60,8 @@ internal sealed class StatusRow(FleetStatus status, FailedInstallations failures
     public IReadOnlyList<string> NotLookedAt => status.NotLookedAt;
 
     public IReadOnlyList<string> Unmaintained => status.Unmaintained;
+
+    public IReadOnlyList<string> NoQuorum => status.NoQuorum;
+
+    public IReadOnlyList<string> WatchOnly => status.WatchOnly;
 }

@@ -115,7 +115,7 @@ internal static class FreezeCommands
             return midnight.AddDays(-daysBack).ToString("d MMM yyyy", CultureInfo.InvariantCulture);
         }
 
-        return instant.ToLocalTime().ToString("d MMM yyyy HH:mm", CultureInfo.InvariantCulture);
+        return Times.Exact(instant, TimeForm.Minute);
     }
 
     private static Answer<Period>? Next(Answer<FreezeView> freeze) => freeze.Each(view => view.Periods).FirstOrDefault();

@@ -1,4 +1,3 @@
-using System.Globalization;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Domain.Schedules;
@@ -61,8 +60,8 @@ internal static class ScheduleTable
 
         if (schedule.Frozen is { } frozen)
         {
-            var next = NextOf(row)?.Value.Start.ToLocalTime().ToString("dddd d MMM HH:mm", CultureInfo.InvariantCulture);
-            yield return $"{frozen.Text} Next: {next ?? "not known"}.";
+            var next = NextOf(row) is { } run ? Times.Exact(run.Value.Start, TimeForm.Minute) : "not known";
+            yield return $"{frozen.Text} Next: {next}.";
         }
 
         if (schedule.CalendarNotice is { } calendar)

@@ -49,12 +49,7 @@ internal static class PatchCommands
         Details,
     ];
 
-    public static IEnumerable<Command> Build() =>
-    [
-        Check(),
-        Install("install", "Install updates: check, show the list, ask, and install exactly that. Exit code 3: not on all machines."),
-        Install("patch", "Another name for install."),
-    ];
+    public static IEnumerable<Command> Build() => [Check(), Install()];
 
     private static Command Check()
     {
@@ -77,8 +72,10 @@ internal static class PatchCommands
         return command;
     }
 
-    private static Command Install(string name, string description)
+    private static Command Install()
     {
+        const string Description = "Install updates: check, show the list, ask, and install exactly that. "
+            + "Exit code 3: not on all machines.";
         var (machines, updates) = (new MachineOptions(isNeeded: true), new PatchOptions());
         var wait = new Option<bool>("--wait")
         {
@@ -86,7 +83,8 @@ internal static class PatchCommands
             DefaultValueFactory = _ => true,
         };
         var later = LaterCommands.At("Install what is pending at a later time, within 30 days");
-        var command = updates.AddToInstallation(machines.AddTo(new(name, description)));
+        var command = updates.AddToInstallation(machines.AddTo(new("install", Description)));
+        command.Aliases.Add("patch");
         foreach (var option in new Option[] { later, TimeOption.Zone(), wait, Consent.Yes, Listing.Option })
         {
             command.Options.Add(option);
@@ -96,6 +94,11 @@ internal static class PatchCommands
         {
             Consent.MustBePossible(parsed);
             var (chosen, progress) = (await machines.Read(parsed, server, cancellation), TaskWait.OnStandardError());
+            if (chosen.All(machine => machine.Row.WatchOnly) && WatchOnlyLine.Of(WatchOnlyLine.Hosts(chosen)) is { } refusal)
+            {
+                throw new CtlFailure(refusal);
+            }
+
             if (later.Read(parsed) is { } start)
             {
                 await KnownNames.WarnOfPackages(server, updates.Named(parsed), chosen, cancellation);

@@ -19,7 +19,7 @@ internal static class CveText
         List<string?> lines = [$"{report.Cve}: {Verdict(report, affected, doubts)}", report.Summary];
         if (report.ExploitedSince is { } since)
         {
-            lines.Add($"It is known to be exploited, since {since:yyyy-MM-dd}.");
+            lines.Add(FormattableString.Invariant($"It is known to be exploited, since {since:d MMM yyyy}."));
         }
         else if (report.IsExploitedUnknown)
         {

@@ -7,7 +7,7 @@ public static class FeedFreshness
 {
     /// <summary>Why nothing is known while advisories are off.</summary>
     public const string Off =
-        "Advisories are off. An administrator can switch on their download in the settings, or run: nannyctl advisories import FILE";
+        "Advisories are off. An administrator can switch on their download in the settings, or run: nannyctl advisories enable";
 
     /// <summary>The date of the oldest feed; null without one.</summary>
     public static DateTimeOffset? DateOf(AdvisoryBook book) => book.Feeds.Min(feed => (DateTimeOffset?)feed.DataAt);

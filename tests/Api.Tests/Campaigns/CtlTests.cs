@@ -107,8 +107,10 @@ public sealed class CtlTests(SharedServer shared)
                 await host.ReportInventory(Some.Healthy(host));
             }
         }, CancellationToken.None);
-        await using var start = Start("campaign", "start", host.Cluster.Value, "--mode", "apply", "--settle-seconds", "0", "--exclude", "nginx", "--exclude", "lib*");
+        await using var start = Start("campaign", "start", host.Cluster.Value,
+            "--settle-seconds", "0", "--exclude", "nginx", "--exclude", "lib*");
         var job = await host.NextJob<PatchHost>();
+        Assert.Equal(PatchMode.Apply, job.Mode);
         Assert.Equal(["lib*", "nginx"], job.Exclusions.Order());
         await host.Report(Some.Success(job));
         Assert.Equal(0, await start.Exit());
@@ -156,11 +158,11 @@ public sealed class CtlTests(SharedServer shared)
         var day = DateTime.Now.AddDays(2);
         var at = $"{day:yyyy-MM-dd} 12:00";
 
-        var starts = $"starts on {day:ddd d MMM yyyy}, 12:00 (";
-        Assert.Contains(starts, (await Ctl("campaign", "start", cluster, "--mode", "apply", "--at", at)).Said);
-        Assert.Contains($"Planned: {host.ClusterName} at {at}.", (await Ctl("campaign", "list", cluster)).Said);
+        var on = $"on {day:ddd d MMM yyyy}, 12:00 ({Readers.Zones.Local().Id})";
+        Assert.Contains($"starts {on}", (await Ctl("campaign", "start", cluster, "--mode", "apply", "--at", at)).Said);
+        Assert.Contains($"Planned: {host.ClusterName} {on}.", (await Ctl("campaign", "list", cluster)).Said);
         Assert.Contains(host.ClusterName, (await Ctl("campaign", "planned")).Said);
-        Assert.Equal((0, $"The rolling update of {host.ClusterName} at {at} is cancelled."), await Ctl("campaign", "cancel", cluster));
+        Assert.Equal((0, $"The rolling update of {host.ClusterName} {on} is cancelled."), await Ctl("campaign", "cancel", cluster));
         Assert.Equal(2, (await Ctl("rolling-update", "start", cluster, "--mode", "apply", "--at", "tonight")).Code);
 
         Assert.Equal(3, (await Ctl("campaign", "start", cluster, "--mode", "apply", "--gate-seconds", "1")).Code);

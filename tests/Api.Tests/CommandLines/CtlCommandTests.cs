@@ -1,6 +1,7 @@
 using System.Text.Json;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Protocol;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Tests.CommandLines;
@@ -32,6 +33,29 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         Assert.Equal((0, $"{name} is revoked."), await Ctl("host", "revoke", name, "--yes"));
         Assert.Equal((0, $"{name} is forgotten."), await Ctl("forget", name, "--yes"));
         (await shared.Admin.Get($"/api/clusters/{host.Cluster}")).Is(404);
+    }
+
+    [Fact]
+    public async Task Status_begins_with_lost_quorum_and_a_host_that_only_watches_is_named_and_gets_no_change()
+    {
+        var web = Some.Container();
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.Connect(shared.Server.Url);
+        var report = Some.Inventory(host, web);
+        var alone = report.Cluster! with { Quorate = false };
+        await host.ReportInventory(report with { Cluster = alone, Capabilities = [Capability.WatchOnly] });
+
+        var answers = await Task.WhenAll(Ctl("status"), Ctl("status", "-o", "json"), Ctl("install", web.Name, "--yes"));
+        Assert.StartsWith("No quorum: ", answers[0].Said, StringComparison.Ordinal);
+        Assert.Contains(WatchOnly.EndLine, answers[0].Said, StringComparison.Ordinal);
+        var withoutQuorum = JsonDocument.Parse(answers[1].Said).RootElement.GetProperty("no_quorum").EnumerateArray();
+        Assert.Contains(host.ClusterName, withoutQuorum.Select(name => name.GetString()));
+        Assert.Equal(1, answers[2].Code);
+        Assert.EndsWith($"{host.Node}. To end that, run there: {WatchOnly.EndLine}", answers[2].Said, StringComparison.Ordinal);
+
+        var guest = Some.GuestId(host, web);
+        var refused = await shared.Admin.PostLikeCurl("/api/patches", $$"""{"agent_id":"{{guest}}","mode":"apply"}""");
+        Assert.Equal(JobCode.WatchOnly, refused.Is(409).Text("code"));
     }
 
     [Fact]

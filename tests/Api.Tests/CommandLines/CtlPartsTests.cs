@@ -134,7 +134,7 @@ public sealed class CtlPartsTests
     [InlineData(-7300, "2 h ago")]
     [InlineData(-90000, "1 day ago")]
     [InlineData(604790, "in 7 days")]
-    [InlineData(-8640000, "2026-08-15")]
+    [InlineData(-8640000, "15 Aug 2026")]
     public void A_time_is_as_far_away_as_a_person_would_say(int seconds, string words) =>
         Assert.Equal(words, Times.Relative(Some.Noon.AddSeconds(seconds), Some.Noon));
 

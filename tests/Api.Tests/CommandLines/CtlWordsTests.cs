@@ -23,6 +23,28 @@ public sealed class CtlWordsTests
 
     private static readonly RootCommand Root = CommandLine.Build();
 
+    [Fact]
+    public void The_help_has_five_headings_the_daily_commands_first_and_each_command_under_one_name()
+    {
+        var sections = Help("--help").Split("\n\n").Select(section => section.Split('\n')).SkipWhile(lines => lines[0] is not "Daily:")
+            .SkipLast(1).ToArray();
+        Assert.Equal(["Daily:", "Machines:", "Security:", "Automation:", "Administration:"], sections.Select(lines => lines[0]));
+        Assert.Equal("status updates check install restart rolling-update task rollback hold cve", string.Join(' ', Names(sections[0])));
+        Assert.Equal(Root.Subcommands.Select(command => command.Name).Order(), sections.SelectMany(Names).Order());
+
+        Assert.Matches(@"(?m)^  end <CLUSTER> <ID> +End a rolling update", Help("campaign --help"));
+        Assert.Contains(" install [<MACHINE>...] [options]", Help("patch --help"), StringComparison.Ordinal);
+
+        static IEnumerable<string> Names(string[] lines) => lines.Skip(1).Select(line => line.Split(' ')[2]).Where(name => name is not "");
+
+        static string Help(string line)
+        {
+            using var output = new StringWriter();
+            Assert.Equal(0, CommandLine.Build().Parse(line).Invoke(new() { Output = output }));
+            return output.ToString();
+        }
+    }
+
     [Theory]
     [InlineData("machnies", "Unknown command 'machnies'. Did you mean machines?", "nannyctl")]
     [InlineData("alert lsit", "Unknown command 'lsit'. Did you mean list?", "nannyctl alert")]
@@ -58,7 +80,7 @@ public sealed class CtlWordsTests
         var choosing = All(Root).Where(command => command.Options.Any(option => option.Name is "--on")
             || command.Arguments.Any(argument => argument is { Name: "MACHINE", Arity.MinimumNumberOfValues: 0 })).ToArray();
         Assert.Superset(
-            new HashSet<string> { "check", "install", "patch", "machines", "updates", "hold", "release", "restart", "diagnose", "task" },
+            new HashSet<string> { "check", "install", "machines", "updates", "hold", "release", "restart", "diagnose", "task" },
             choosing.Select(command => command.Name).ToHashSet());
         Assert.All(choosing, command => Assert.NotEmpty(command.Options.Single(option => option.Name is "--tag").CompletionSources));
 

@@ -53,7 +53,9 @@ public sealed partial class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet
     {
         await Schedule(await fleet.AddCluster(1, Guest("a")), """ "approval_hours":2 """);
         var run = (await fleet.RunNow("s", RunStatus.AwaitingApproval)).Run;
-        Assert.Matches(@"a:\s+openssl \S+ -> \S+[\s\S]*Without approval by 20", await fleet.Ctl("schedule", "approve", "s", "--yes"));
+        Assert.Matches(
+            @"a:\s+openssl \S+ -> \S+[\s\S]*Without approval by \w{3} \d+ \w{3} 20\d\d, \d\d:\d\d \(\S+\)",
+            await fleet.Ctl("schedule", "approve", "s", "--yes"));
         Assert.Equal(["a"], Ends(await fleet.Run("s", run.Start)));
         Assert.NotNull(Assert.IsType<PatchGuest>(Assert.Single(fleet.Done).Job).Plan);
 
