@@ -19,19 +19,20 @@ public sealed class ProjectTests
     };
 
     [Fact]
-    public void An_option_of_a_patch_is_in_five_files_beside_the_scripts()
+    public void An_option_of_a_patch_is_in_six_files_beside_the_scripts()
     {
         var sources = Path.Combine(ProjectFile.Repository(), "src");
         var naming = Directory.EnumerateFiles(sources, "*", SearchOption.AllDirectories)
             .Where(file => Path.GetExtension(file) is ".cs" or ".razor" && !file.Contains("/obj/", StringComparison.Ordinal))
             .Where(file => File.ReadAllText(file) is var text && (text.Contains("Autoremove") || text.Contains("\"autoremove\"")))
             .Select(file => Path.GetRelativePath(sources, file));
-        string[] five =
+        string[] six =
         [
             "Agent/Jobs/PatchChecks.cs", "Contracts/Patches/PatchRequest.cs", "Ctl/Tasks/PatchOptions.cs",
             "Domain/Operations/PatchOptions.cs", "Protocol/Jobs/Job.cs",
+            "Protocol/Jobs/WatchOnly.cs", // only an option that is harmless in a check
         ];
-        Assert.Equal(five, naming.Order(StringComparer.Ordinal));
+        Assert.Equal(six, naming.Order(StringComparer.Ordinal));
     }
 
     [Fact] // Or all the rules below would hold of nothing.
