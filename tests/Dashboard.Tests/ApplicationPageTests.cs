@@ -26,7 +26,7 @@ public sealed class ApplicationPageTests
         await staged.Fleet["pve1"].Report(Success(await staged.Fleet["pve1"].NextPatch(), "dry-run"));
 
         await tab.Visit("/agents/shop");
-        var list = page.GetByRole(AriaRole.Table, new() { Name = "Applications" });
+        var list = page.GetByRole(AriaRole.Table, new() { Name = "Pending updates" });
         await Expect(list).ToContainTextAsync("Update available");
         await Expect(list).ToContainTextAsync("The registry answers 429.");
         await Expect(list).Not.ToContainTextAsync(New);
@@ -34,13 +34,14 @@ public sealed class ApplicationPageTests
         await tab.Become(Look.Light);
 
         await Button("Hold compose:shop/web").ClickAsync();
-        await Expect(Button("Update applications…")).ToBeDisabledAsync();
+        await Expect(Button("Install 1 update…")).ToHaveCountAsync(0);
         await Expect(page.GetByLabel("Facets")).ToContainTextAsync("1 held");
         await Expect(page.GetByText("Other holds")).ToHaveCountAsync(0);
         await staged.TakePicture("applications-held", Look.Light, wholePage: true);
         await list.GetByLabel("Release hold of compose:shop/web").ClickAsync();
-        await Button("Update applications…").ClickAsync();
-        await Button("Update").ClickAsync();
+        await Button("Install 1 update…").ClickAsync();
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("No snapshot is taken first");
+        await Button("Install").ClickAsync();
         var job = await staged.Fleet["pve1"].NextPatch();
         Assert.Equal([$"compose:shop/web={New}"], job.Versions);
         await Expect(page).ToHaveURLAsync($"/operations/{job.Id}");
@@ -53,6 +54,58 @@ public sealed class ApplicationPageTests
         Assert.Empty(tab.Complaints);
 
         ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+    }
+
+    [Fact]
+    [Long] // OneListTests has the rules
+    public async Task One_button_installs_packages_and_images_and_one_note_says_what_a_helper_script_needs()
+    {
+        await using var staged = await StagedServer.Start();
+        var (tab, page) = (staged.Tab, staged.Tab.Page);
+        var shop = new StagedGuest("shop") { Updates = [new("curl", "8.14.1-1", "8.14.1-2", Security: true)], Sources = ["compose"] };
+        await staged.Fleet.AddCluster("home", new StagedHost("pve1", shop));
+        var host = staged.Fleet["pve1"];
+        await staged.Fleet.Send("POST", "/api/patches", """{"agent_id":"shop","mode":"dry-run","source":"compose"}""");
+        await host.Report(Success(await host.NextPatch(), "dry-run"));
+        await staged.Fleet.Send("POST", "/api/patches", """{"agent_id":"shop","mode":"dry-run","source":"application"}""");
+        await host.Report(HelperFound(await host.NextPatch()));
+
+        await tab.Visit("/");
+        await Button("Install updates…").ClickAsync();
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("shop gets 1 package and 1 image");
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("1 machine has no way back");
+        await DashboardPageTests.Inspect(tab, "install-all", Look.DarkPhone, Look.Light);
+        await tab.Become(Look.Light);
+
+        await staged.Fleet.Send("PUT", "/api/protections/default", """{"method":"snapshot"}""");
+        await tab.Visit("/agents/shop");
+        var note = page.GetByLabel("What the update still needs");
+        await Expect(note.GetByRole(AriaRole.Listitem)).ToHaveCountAsync(3);
+        await Expect(page.GetByLabel("Install application:pihole")).ToBeDisabledAsync();
+        await DashboardPageTests.Inspect(tab, "one-list", Look.DarkPhone, Look.Light);
+        await tab.Become(Look.Light);
+        await Button("Allow for this machine").ClickAsync();
+        await host.Report(HelperFound(await host.NextPatch()));
+        await Expect(note.GetByRole(AriaRole.Listitem)).ToContainTextAsync([new Regex("update.commands")]);
+        await Expect(note.GetByRole(AriaRole.Listitem)).ToHaveCountAsync(1);
+
+        await Button("Install 2 updates").ClickAsync();
+        await Expect(page).ToHaveURLAsync(new Regex("/operations.batch="));
+        var batch = (await staged.Admin.Get($"/api/patches/batches/{page.Url.Split('=')[1]}")).Json.GetProperty("targets");
+        Assert.Equal(["packages", "compose"], batch.EnumerateArray().Select(task => task.GetProperty("source").GetString()));
+        Assert.True(await host.NextPatch() is { Mode: PatchMode.Apply, Source: null, Plan: not null });
+        Assert.Empty(tab.Complaints);
+
+        ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+        static JobReport HelperFound(PatchJob job) => Success(job, "dry-run") with
+        {
+            StandardOutput = """
+                {"mode":"dry-run","packages":[],"kept_back":[],"held":[],"removed":[],"failed":[],"applications":[
+                {"name":"application:pihole","state":"unknown","installed":"6.1","reason":"Its newest version is not known.",
+                "origin":"https://raw.githubusercontent.com/community-scripts/ProxmoxVE/main/ct/pihole.sh"}]}
+                """,
+        };
     }
 
     [Fact]

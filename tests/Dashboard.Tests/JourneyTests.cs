@@ -105,7 +105,8 @@ public sealed class JourneyTests(Installation installation)
         await tab.Visit("/");
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "cache-server" }).First.ClickAsync();
         await updates.GetByLabel("Install lab-db").UncheckAsync();
-        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Install 3 updates" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Install 3 updates…" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Install" }).ClickAsync();
 
         // While the package that takes its time is configured.
         await Expect(tab.Page.Locator("h1 + .chip")).ToContainTextAsync("running");

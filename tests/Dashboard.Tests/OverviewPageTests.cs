@@ -66,7 +66,8 @@ public sealed class OverviewPageTests
 
         await tab.Visit("/");
         await Click(page, AriaRole.Button, "Install updates…");
-        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("(no hosts)");
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("Hosts are left out");
+        await Inspect(tab, "install");
         await Click(page, AriaRole.Button, "Cancel");
         await fleet.AddCluster("attic", new StagedHost("attic", new("backup"), new("files")));
         await fleet.AddCluster("pair", new("left", new StagedGuest("one")), new("right"));

@@ -1,4 +1,6 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
 
@@ -13,6 +15,15 @@ namespace NannyOrleans.Domain.Clusters;
 /// <param name="State">Whether there is a newer version. It is not <c>current</c> after a check that has failed or is too old.</param>
 public sealed record ApplicationRow(string AgentId, string Machine, ClusterId Cluster, string Source, string Name, ApplicationState State)
 {
+    /// <summary>One of <see cref="Needs"/>: the guest setting that lets commands run.</summary>
+    public const string AllowCommands = "allow_commands";
+
+    /// <summary>One of <see cref="Needs"/>: the guest setting that finds its newest version. An update runs without it.</summary>
+    public const string AskForges = "ask_forges";
+
+    /// <summary>One of <see cref="Needs"/>: the key in the configuration of the agent that would run the commands.</summary>
+    public const string UpdateCommands = "update_commands";
+
     /// <summary>The version or whole digest that runs; null when not known.</summary>
     public string? Installed { get; init; }
 
@@ -39,6 +50,14 @@ public sealed record ApplicationRow(string AgentId, string Machine, ClusterId Cl
 
     /// <summary>When its source was last checked, by its host's clock; null when not since an update or rollback.</summary>
     public DateTimeOffset? CheckedAt { get; init; }
+
+    /// <summary>The last check or installation of its source.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JobId? Operation { get; init; }
+
+    /// <summary>The settings that its update still needs: allow_commands, ask_forges and update_commands. Absent for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Needs { get; init; }
 }
 
 /// <summary>Which rows of one cluster are asked for. Null: all.</summary>
@@ -138,13 +157,34 @@ public sealed class ApplicationRows(ClusterId cluster, IReadOnlyList<NodeView> n
         }
     }
 
+    private static List<string>? NeedsOf(Listed machine, ApplicationSeen item)
+    {
+        var needs = new List<string>();
+        if (machine.Known.Access is not { AllowsCommands: true })
+        {
+            needs.Add(ApplicationRow.AllowCommands);
+        }
+
+        if (machine.Known.Access is not { AsksForges: true } && item is { State: ApplicationState.Unknown, Origin: not null })
+        {
+            needs.Add(ApplicationRow.AskForges);
+        }
+
+        if (machine.Node.Means is { RunsUpdateCommands: false })
+        {
+            needs.Add(ApplicationRow.UpdateCommands);
+        }
+
+        return needs is [] ? null : needs;
+    }
+
     private IEnumerable<Listed> Machines(ApplicationQuery query)
     {
         var own = nodes.Where(node => node is { Agent: not null, OtherSources: not null }).Select(node => new Listed(
-            node.Agent!.Value.Value, node.Hostname ?? node.Name.Value, ViewApplications.Of(node, cluster.IsMachine, now, standsFor)));
-        var guests = nodes.SelectMany(node => node.Guests ?? [])
+            node.Agent!.Value.Value, node.Hostname ?? node.Name.Value, ViewApplications.Of(node, cluster.IsMachine, now, standsFor), node));
+        var guests = nodes.SelectMany(node => (node.Guests ?? [])
             .Where(guest => guest is { UpdateStatus: not null, Agent: null, OtherSources: not null })
-            .Select(guest => new Listed(guest.Id, guest.Name, ViewApplications.Of(guest, now, standsFor)));
+            .Select(guest => new Listed(guest.Id, guest.Name, ViewApplications.Of(guest, now, standsFor), node)));
         var wanted = query.AgentIds?.ToHashSet();
         return own.Concat(guests).Where(machine => wanted is null || wanted.Contains(machine.Id)).DistinctBy(machine => machine.Id);
     }
@@ -161,7 +201,9 @@ public sealed class ApplicationRows(ClusterId cluster, IReadOnlyList<NodeView> n
             Held = item.Held,
             Accepted = item.Accepted,
             CheckedAt = summary.ListedAt,
+            Operation = summary.Operation,
+            Needs = UpdateSourceKind.Of(summary.Source).NeedsCommands ? NeedsOf(machine, item) : null,
         };
 
-    private sealed record Listed(string Id, string Name, ViewApplications Known);
+    private sealed record Listed(string Id, string Name, ViewApplications Known, NodeView Node);
 }

@@ -198,8 +198,8 @@ public sealed class NeedsTests
         var held = new PendingUpdate(Shop.Id, "shop", Home, "postgresql-15", "1", "2", false, null, "excluded", Sunday, Sunday);
         var selection = new UpdateSelection();
         selection.Take([held, held with { Package = "nginx" }], [], [new() { Name = "db", HeldPackages = ["postgresql-*"] }]);
-        Assert.Equal("nginx", Assert.Single(selection.Free).Package);
-        Assert.Equal("db", selection.GroupOf(held));
+        Assert.Equal("nginx", Assert.Single(selection.Free).Name);
+        Assert.Equal("db", selection.GroupOf(held.Package));
     }
 
     [Theory]
@@ -218,8 +218,8 @@ public sealed class NeedsTests
     {
         var hold = new ExceptionView("1", Shop.Id, ["compose:shop/*", "compose:gone/web", "*"], null, null, false, "ann", Sunday);
         var selection = new UpdateSelection();
-        selection.Take([], [hold], [], ["compose:shop/web"]);
-        Assert.Equal(["compose:gone/web", "*"], selection.OtherHolds.Select(held => held.Name));
+        selection.Take([], [hold], [], [new(Shop.Id, "shop", Home, "compose", "compose:shop/web", default)]);
+        Assert.Equal(["compose:gone/web"], selection.OtherHolds.Select(held => held.Name));
 
         var partlyKnown = Shop with { UpdateStatus = "up-to-date", OtherUpdateFailure = new("not-checked", "It answers 429.") };
         Assert.Equal("No package updates are pending.", UpdateWords.WhyNone(partlyKnown));

@@ -117,7 +117,7 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
                 failed = none,
                 reboot_required = false,
                 services_to_restart = none,
-                sources_seen = none,
+                sources_seen = place < 0 ? none : host.Guests[place].Sources,
             };
             await peer.Report(new(job.Id, JobOutcome.Succeeded, null)
             {

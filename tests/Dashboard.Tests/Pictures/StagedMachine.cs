@@ -16,6 +16,9 @@ internal sealed record StagedGuest(string Name, params string[] Tags)
     /// <summary>Its packages that a person holds on the machine itself.</summary>
     public string[] Held { get; init; } = [];
 
+    /// <summary>The sources beside packages that its check finds.</summary>
+    public string[] Sources { get; init; } = [];
+
     /// <summary>How it differs from a running Debian 13 container.</summary>
     public Func<GuestSeen, GuestSeen> Differs { get; init; } = guest => guest;
 }

@@ -8,12 +8,18 @@ using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Groups;
 using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Contracts.Patches;
+using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Contracts.Reboots;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Grains.Changes;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -29,8 +35,11 @@ public partial class AgentDetails
     private readonly Reading<IReadOnlyList<PendingUpdate>> updates = new();
     private readonly Reading<IReadOnlyList<PatchView>> history = new();
     private readonly Reading<IReadOnlyList<ExceptionView>> holds = new();
+    private readonly Reading<IReadOnlyList<ApplicationRow>> applications = new();
+    private readonly Reading<ProtectionView> protection = new();
     private readonly UpdateSelection selection = new();
     private readonly string formPlace = $"form-{Guid.NewGuid():N}";
+    private HelperNeeds helperNeeds = HelperNeeds.None;
     private AgentRow? row;
     private AgentTable? guests;
     private string? console;
@@ -45,6 +54,7 @@ public partial class AgentDetails
     protected override IEnumerable<Topic> Topics =>
     [
         new(Topic.Cluster, Cluster?.Value), new(Topic.Metrics, Cluster?.Value), new(Topic.Operation, Cluster?.Value), new(Topic.Exceptions),
+        new(ChangeKind.Schedules),
     ];
 
     [Inject]
@@ -69,6 +79,16 @@ public partial class AgentDetails
     private ClusterId? Cluster => ClusterId.TryParse((row?.Id ?? Id).Split('-')[0], null, out var cluster) ? cluster : null;
 
     private bool MayOperate => May(Powers.Operate);
+
+    private bool MayChangeSettings => Rights.Everywhere.HasFlag(Powers.Administer);
+
+    // Most machines have none, and their pages do not ask.
+    private bool MayHaveApplications =>
+        row?.Facets?.Applications is { Code: not (FacetCode.NoApplications or FacetCode.NotCovered) } && row is not HostRow;
+
+    private UpdateSaving Saving => UpdateSaving.Of(row!.ProxmoxRole, protection, [.. selection.Selected]);
+
+    private int SelectedPackages => selection.Selected.Count(update => update.Source is SourceName.Packages);
 
     /// <inheritdoc/>
     protected override async Task Load()
@@ -96,23 +116,31 @@ public partial class AgentDetails
         await Task.WhenAll(
             Read(updates, $"/api/updates?agent_id={id}&per_page=1000"),
             Read(holds, $"{HoldRelease.Path}?agent_id={id}"),
-            ReadApplications(id));
-
-        string[] listed = [.. (applications.Value ?? []).Select(item => item.Name)];
-        selection.Take(updates.Value, holds.Value, OwnGroups(), listed);
+            MayHaveApplications ? Read(applications, $"/api/applications?agent_id={id}&per_page=1000") : Task.CompletedTask,
+            UpdateSaving.IsForRole(row!.ProxmoxRole) ? Read(protection, UpdateSaving.PathOf(row.Id)) : Task.CompletedTask);
+        TakeUpdates();
 
         // Groups are costly to read in a large fleet: the first bytes do not wait for them, and not every sample reads them.
-        if (RendererInfo.IsInteractive && selection.Updates.Count + listed.Length > 0 && Clock.GetUtcNow() - groups.At > GroupsStand)
+        var hasRows = selection.Updates.Count + selection.Applications.Count > 0;
+        if (RendererInfo.IsInteractive && hasRows && Clock.GetUtcNow() - groups.At > GroupsStand)
         {
             await Read(groups, "/api/groups");
-            selection.Take(updates.Value, holds.Value, OwnGroups(), listed);
+            TakeUpdates();
         }
     }
 
-    private GroupSpec[] OwnGroups()
+    private void TakeUpdates()
     {
-        var holding = (groups.Value ?? []).Where(group => group.Spec.HeldPackages is [_, ..]);
-        return [.. holding.Where(group => AgentFilter.ParseStored(group.Filter).Test?.Invoke(row!) is true).Select(group => group.Spec)];
+        var items = MayHaveApplications ? applications.Value ?? [] : [];
+        var ownGroups = UpdateSelection.HoldingGroups(groups.Value, row!);
+        helperNeeds = HelperNeeds.Of(row!, items, protection.Value);
+        selection.Take(updates.Value, holds.Value, ownGroups, items, helperNeeds.CanRun);
+
+        // Whoever has held an application is not asked for permissions.
+        if (items.All(item => !UpdateSourceKind.Of(item.Source).NeedsCommands || selection.IsHeld(item.Name)))
+        {
+            helperNeeds = HelperNeeds.None;
+        }
     }
 
     // Proxmox VE's own page of it is on any host of its cluster; the address of its own host is one that is known.
@@ -137,8 +165,36 @@ public partial class AgentDetails
         }
     }
 
-    private async Task Check() =>
-        await Do(HttpMethod.Post, "/api/patches", new PatchRequest(row!.Id, "dry-run"), "Checking for updates.");
+    private async Task Check()
+    {
+        var hasOthers = MayHaveApplications && (selection.Applications.Count > 0 || row!.OtherUpdateStatus is not null);
+        var check = new PatchRequest(row!.Id, "dry-run") { Sources = hasOthers ? ["all"] : null };
+        await Do(HttpMethod.Post, "/api/patches", check, "Checking for updates.");
+    }
+
+    private async Task AllowCommands()
+    {
+        var path = $"/api/guest-settings/{Uri.EscapeDataString(row!.Id)}";
+        var answer = await Client.Get(path);
+        if (answer.IsOk)
+        {
+            var own = answer.Read<GuestSettingsView>().Spec;
+            answer = await Client.Send(HttpMethod.Put, path, own with
+            {
+                AllowCommands = helperNeeds.Codes.Contains(ApplicationRow.AllowCommands) ? true : own.AllowCommands,
+                AskForges = helperNeeds.Codes.Contains(ApplicationRow.AskForges) ? true : own.AskForges,
+            });
+        }
+
+        if (!answer.IsOk)
+        {
+            await Told(answer);
+            return;
+        }
+
+        var check = new PatchRequest(row.Id, "dry-run") { Source = UpdateSourceList.OfGuestSettings.Name };
+        await Do(HttpMethod.Post, "/api/patches", check, "Allowed. Its applications are checked again.");
+    }
 
     private async Task Hold(string package)
     {
@@ -177,7 +233,8 @@ public partial class AgentDetails
     private async Task InstallWith()
     {
         var title = $"Install updates on {AgentRow.NameOf(row!)}";
-        if (await InstallDialog.Ask(Dialogs, title, selection.Choice, Zone, Send) is { } started)
+        RenderFragment forecast = page => page.AddContent(0, Show.Line(Saving.Words, 1000));
+        if (await InstallDialog.Ask(Dialogs, title, selection.Choice, Zone, Send, forecast) is { } started)
         {
             Navigation.NavigateTo(started);
         }
@@ -187,7 +244,7 @@ public partial class AgentDetails
     {
         if (await HaPauseQuestion.Ask(Dialogs, [row!]) is { } pausesHa)
         {
-            var order = selection.Choice.BodyOfRehearsal(row!.Id, pausesHa);
+            var order = selection.Choice.For([SourceName.Packages]).BodyOfRehearsal(row!.Id, pausesHa);
             await Follow(await Client.Send(HttpMethod.Post, "/api/patches", order), InstallDialog.PageOf);
         }
     }
@@ -199,10 +256,16 @@ public partial class AgentDetails
             return;
         }
 
+        // The page goes on reading while the question is open.
+        var choice = selection.Choice;
         isSending = true;
         try
         {
-            await Follow(await Send(selection.Choice), InstallDialog.PageOf);
+            var question = $"Install {Show.Count(selection.Count, "update")} on {AgentRow.NameOf(row!)}?";
+            if (Saving.IsSaved || await Dialogs.Confirm(question, Saving.Words, "Install"))
+            {
+                await Follow(await Send(choice), InstallDialog.PageOf);
+            }
         }
         finally
         {
@@ -214,15 +277,43 @@ public partial class AgentDetails
     private async Task<ApiAnswer> Send(InstallChoice choice)
     {
         var order = choice.StartAt is null ? choice.Body("agent_id", row!.Id) : choice.Body("agent_ids", new[] { row!.Id });
-        if (choice.IsPlain && row.UpdateOperation is { } last && await IsPlan(last))
+        if (choice is { IsPlain: true, Source: null } && await PlansFor(choice.Sources ?? [SourceName.Packages]) is { } plans)
         {
-            order = new() { ["agent_id"] = row.Id, ["mode"] = "apply", ["plan"] = last };
+            order = plans is [var plan]
+                ? new() { ["agent_id"] = row.Id, ["mode"] = "apply", ["plan"] = plan }
+                : new()
+                {
+                    ["agent_ids"] = new[] { row.Id },
+                    ["mode"] = "apply",
+                    ["sources"] = choice.Sources,
+                    ["plans"] = new Dictionary<string, string> { [row.Id] = string.Join(',', plans) },
+                };
         }
 
         return await Client.Send(HttpMethod.Post, "/api/patches", order);
     }
 
-    private async Task<bool> IsPlan(string task)
+    // Null unless each source has one.
+    private async Task<List<string>?> PlansFor(IEnumerable<string> sources)
+    {
+        var plans = new List<string>();
+        foreach (var source in sources)
+        {
+            var last = source is SourceName.Packages
+                ? row!.UpdateOperation
+                : selection.Applications.FirstOrDefault(item => item.Source == source)?.Operation?.Value;
+            if (last is null || !await IsPlan(last, source))
+            {
+                return null;
+            }
+
+            plans.Add(last);
+        }
+
+        return plans;
+    }
+
+    private async Task<bool> IsPlan(string task, string source)
     {
         var answer = await Client.Get($"/api/patches/{task}");
         if (!answer.IsOk)
@@ -232,9 +323,11 @@ public partial class AgentDetails
 
         // What is held by now is no part of what is installed, and a list from before that would not fit.
         var check = answer.Read<PatchView>();
-        var heldNow = selection.Holds.SelectMany(hold => hold.PackageNames).ToHashSet();
+        var heldNow = selection.Holds.SelectMany(hold => hold.PackageNames).Where(IsOfSource).ToHashSet();
         return check is { Mode: PatchMode.DryRun, Status: OperationStatus.Succeeded, SecurityOnly: false } && !check.Work.IsOfRelease()
-            && heldNow.SetEquals(check.Exceptions.SelectMany(hold => hold.PackageNames));
+            && heldNow.SetEquals(check.Exceptions.SelectMany(hold => hold.PackageNames).Where(IsOfSource));
+
+        bool IsOfSource(string name) => SourcePatterns.Reaches(name, source);
     }
 
     private async Task Restart()

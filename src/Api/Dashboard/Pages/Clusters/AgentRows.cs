@@ -61,6 +61,9 @@ internal static class AgentRows
     public static bool IsManaged(AgentRow row) =>
         row is not (GuestRow { GuestAgent: "off", VmAgent: null } or GuestRow { NotCovered: not null });
 
+    /// <summary>Whether updates can be installed on it from here.</summary>
+    public static bool TakesUpdates(AgentRow row) => IsManaged(row) && row is not GuestRow { GuestAgent: "checks", VmAgent: null };
+
     /// <summary>Rows from the first-th on, of those that a query selects: read by pages, which is how the API has them.</summary>
     /// <param name="client">The API.</param>
     /// <param name="query">Parameters of the list, without its pages.</param>

@@ -44,6 +44,7 @@ internal static class MachineWords
             FacetCode.Fixable => "It has vulnerabilities that an update closes.",
             FacetCode.OldCode when worst == facets.Vulnerabilities => "It has vulnerabilities that a restart closes.",
             FacetCode.Pending when worst == facets.Applications => $"Its applications need work: {worst.Summary}.",
+            FacetCode.NotChecked when ReferenceEquals(worst, facets.Applications) => "Not all of its images and applications are checked.",
             FacetCode.Pending => $"It lacks {worst.Summary}.",
             FacetCode.Worse => "It is worse since an update.",
             FacetCode.RestartNeeded => "It needs a restart.",

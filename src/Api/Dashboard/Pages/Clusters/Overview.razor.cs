@@ -25,7 +25,7 @@ public partial class Overview
     private const int TilesThatFold = 60;
     private const int MostWorstMachines = 12;
     private const string HiddenCookie = "nanny_start";
-    private const string Installable = "update_status=='pending'&&proxmox_role!='host'";
+    private const string Running = "(status=='running'||status=='online')";
 
     private readonly Reading<FleetSummary> summary = new();
     private readonly Reading<Topology> topology = new();
@@ -213,35 +213,38 @@ public partial class Overview
         }
     }
 
+    // Two batches, since one with all sources could have more tasks than a batch may have.
     private async Task CheckAll()
     {
-        var request = new PatchRequest(Mode: "dry-run") { Filter = "update_status!=null&&(status=='running'||status=='online')" };
-        await Do(HttpMethod.Post, "/api/patches", request, "All running machines are being checked for updates.");
+        const string WithApplications = $"other_update_status!=null&&{Running}";
+        var packages = new PatchRequest(Mode: "dry-run") { Filter = $"update_status!=null&&{Running}" };
+        var answer = await Client.Send(HttpMethod.Post, "/api/patches", packages);
+        if (answer.IsOk && await Client.Get(AgentRows.First(WithApplications, 1)) is not { IsOk: true, Total: 0 })
+        {
+            var others = packages with { Filter = WithApplications, Sources = ["applications"] };
+            answer = await Client.Send(HttpMethod.Post, "/api/patches", others);
+        }
+
+        await Told(answer, "All running machines are being checked for updates.");
     }
 
     // Hosts are updated by a rolling update, which has its own page.
     private async Task Install()
     {
-        var found = await Client.Get(AgentRows.First(Installable, 1));
-        if (found is not { IsOk: true, Total: { } count })
+        const string PendingHosts = "update_status=='pending'&&proxmox_role=='host'";
+        var all = new InstallChoice([], SecurityOnly: false);
+        var fleet = await FleetUpdates.Read(Client, FleetUpdates.Candidates);
+        if (fleet.Problem is { } problem)
         {
-            await Told(found);
-            return;
+            Snackbar.Add(Show.Line(problem.All, 2000), Severity.Error);
         }
-
-        if (count is 0)
+        else if (fleet.HasNothing(all) && await Client.Get(AgentRows.First(PendingHosts, 1)) is { Total: > 0 })
         {
             Navigation.NavigateTo("/campaigns/new");
-            return;
         }
-
-        var butHosts = count < summary.Value?.Patches?.Pending ? " (no hosts)" : null;
-        var title = $"Install updates on {Show.Count(count, "machine")}{butHosts}";
-        if (await InstallDialog.Ask(Dialogs, title, new([], SecurityOnly: false), Zone, Send) is { } started)
+        else if (await InstallDialog.Ask(Dialogs, Client, fleet, all, Zone, Clock.GetUtcNow()) is { } started)
         {
             Navigation.NavigateTo(started);
         }
-
-        Task<ApiAnswer> Send(InstallChoice choice) => Client.Send(HttpMethod.Post, "/api/patches", choice.Body("filter", Installable));
     }
 }

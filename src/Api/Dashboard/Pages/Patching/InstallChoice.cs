@@ -1,8 +1,10 @@
 using NannyOrleans.Contracts.Patches;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Patching;
 
@@ -22,6 +24,9 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
 
     /// <summary>The source of the updates; null for packages.</summary>
     public string? Source { get; init; }
+
+    /// <summary>Instead of <see cref="Source"/>: several. Their tasks are one batch.</summary>
+    public IReadOnlyList<string>? Sources { get; init; }
 
     /// <summary>The method of an earlier try, which another one keeps.</summary>
     public Protection? Protection { get; init; }
@@ -55,6 +60,20 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
             : choice;
     }
 
+    /// <summary>The same choice for some sources; none means packages. What is skipped of other sources is not named.</summary>
+    public InstallChoice For(IEnumerable<string> sources)
+    {
+        string[] names = [.. sources.Distinct().DefaultIfEmpty(SourceName.Packages)];
+        return this with
+        {
+            Source = names is [not SourceName.Packages and var only] ? only : null,
+            Sources = names.Length > 1 ? names : null,
+            Exclusions = [.. Exclusions.Where(IsMeant)],
+        };
+
+        bool IsMeant(string name) => HeldNames.IsEverything(name) || names.Contains(SourcePatterns.SourceOf(SourcePatterns.Read(name)));
+    }
+
     /// <summary>The body of the request that tries these updates on a copy of a container.</summary>
     public Dictionary<string, object?> BodyOfRehearsal(string container, bool pausesHa) =>
         new(Body("agent_id", container, "dry-run")) { ["rehearse"] = true, ["pause_ha"] = pausesHa };
@@ -79,6 +98,11 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
             ["start_at"] = StartAt,
             ["protection"] = Protection,
         };
+        if (Sources is not null)
+        {
+            body["sources"] = Sources;
+        }
+
         if (RestartsNoService)
         {
             body["restart_services"] = false;

@@ -22,9 +22,9 @@ public partial class UpdatesPage
     private readonly Reading<FleetSummary> summary = new();
     private readonly Reading<IReadOnlyList<PendingPackage>> packages = new();
     private readonly Reading<IReadOnlyList<PendingUpdate>> missing = new();
-    private readonly Reading<System.Text.Json.JsonElement[]> installable = new();
     private readonly HashSet<string> chosen = new(StringComparer.Ordinal);
     private IReadOnlyList<AgentRow> rows = [];
+    private FleetUpdates? installable;
     private ApiProblem? problem;
     private int? total;
     private string? question;
@@ -77,12 +77,34 @@ public partial class UpdatesPage
 
     private (string, string)[] Path => IsOfPackage ? [(With(("package", null), ("by", "package")), "Updates by package")] : [];
 
-    private string? Summary => summary.Value?.Patches switch
+    private string? Summary
     {
-        _ when IsOfPackage => null,
-        { Pending: > 0 and var pending, Security: > 0 and var security } => $"{Need(pending)}, {Show.Number(security)} for security.",
-        { Pending: > 0 and var pending } => $"{Need(pending)}.",
-        _ => null,
+        get
+        {
+            if (IsOfPackage || summary.Value is not { Patches: { } patches } fleet)
+            {
+                return null;
+            }
+
+            var sentences = new List<string>();
+            if (patches.Pending > 0)
+            {
+                var security = patches.Security > 0 ? $", {Show.Number(patches.Security)} for security" : null;
+                sentences.Add($"{Need(patches.Pending)} of packages{security}.");
+            }
+
+            if (fleet.Tally?.Applications.NeedsWork is > 0 and var behind)
+            {
+                sentences.Add($"Applications need work on {Show.Count(behind, "machine")}.");
+            }
+
+            return sentences is [] ? null : string.Join(' ', sentences);
+        }
+    }
+
+    private InstallChoice Shown => new([], Security is "true")
+    {
+        Packages = this switch { { IsByPackage: true } => [.. chosen], { IsOfPackage: true } => [Package!], _ => null },
     };
 
     private string? Count => IsByPackage switch
@@ -126,16 +148,15 @@ public partial class UpdatesPage
             return;
         }
 
+        installable = MayOperate ? await FleetUpdates.Read(Client, Narrow(FleetUpdates.Candidates)) : null;
         if (Package is { Length: > 0 } package)
         {
-            await Task.WhenAll(Read(missing, Lacking(package, Page, PerPage)), Read(installable, Lacking(package, 1, 1, NoHosts)));
+            await Read(missing, Lacking(package, Page, PerPage));
             return;
         }
 
-        var needing = AgentRows.ReadPage(
+        (rows, total, problem) = await AgentRows.ReadPage(
             Client, $"sort=-security_updates,-pending_updates,name&filter={Uri.EscapeDataString(Listed)}", (Page - 1) * PerPage, PerPage);
-        await Read(installable, AgentRows.First(Selected, 1));
-        (rows, total, problem) = await needing;
     }
 
     private string LacksPackages =>
@@ -149,8 +170,6 @@ public partial class UpdatesPage
 
     // Hosts are updated one after the other, with all that quorum asks for: not from here.
     private const string NoHosts = "proxmox_role!='host'";
-
-    private string Selected => Narrow(LacksPackages, NoHosts);
 
     private static string Need(int machines) => $"{Show.Count(machines, "machine")} {(machines is 1 ? "needs" : "need")} updates";
 
@@ -183,46 +202,34 @@ public partial class UpdatesPage
 
     private async Task Install()
     {
-        string[]? wanted = (IsByPackage, Package) switch { (true, _) => [.. chosen], (_, { Length: > 0 } one) => [one], _ => null };
-        var named = IsByPackage || chosen.Count is 0 ? await MachinesThatLack(wanted ?? []) : [.. chosen];
-        if (named is null)
+        var shown = Shown;
+        var named = IsByPackage || chosen.Count is 0 ? null : chosen;
+        var fleet = await FleetUpdates.Read(Client, Narrow(FleetUpdates.Candidates), named);
+        if (fleet.Problem is { } unread)
         {
+            Snackbar.Add(Show.Line(unread.All, 2000), Severity.Error);
             return;
         }
 
-        if (wanted is not null && named.Count is 0)
+        // A filter can't say which machines lack a package.
+        if (fleet.Machines is null && named is null && shown.Packages is { } wanted)
         {
-            Snackbar.Add("Only hosts lack these packages. Start a rolling update of their clusters.", Severity.Info);
-            return;
+            if (await MachinesThatLack(wanted) is not { } lacking)
+            {
+                return;
+            }
+
+            fleet = await FleetUpdates.Read(Client, fleet.Filter, lacking);
         }
 
-        var sources = SourcesOf(wanted ?? []);
-        if (sources.Length > 1)
-        {
-            Snackbar.Add("These updates have different sources. Install those of one source at a time.", Severity.Info);
-            return;
-        }
-
-        var title = $"Install updates on {Show.Count(named.Count > 0 ? named.Count : installable.Total ?? 0, "machine")}";
-        var (field, targets) = named.Count > 0 ? ("agent_ids", (object)named) : ("filter", Selected);
-        var shown = new InstallChoice([], Security is "true") { Packages = wanted, Source = sources.FirstOrDefault() };
-        if (await InstallDialog.Ask(Dialogs, title, shown, Zone, Send) is { } started)
+        if (await InstallDialog.Ask(Dialogs, Client, fleet, shown, Zone, Clock.GetUtcNow()) is { } started)
         {
             Navigation.NavigateTo(started);
         }
-
-        Task<ApiAnswer> Send(InstallChoice choice) => Client.Send(HttpMethod.Post, "/api/patches", choice.Body(field, targets));
-    }
-
-    private string[] SourcesOf(string[] wanted)
-    {
-        var ofPackages = (packages.Value ?? []).Where(row => wanted.Contains(row.Package)).Select(row => row.Source);
-        var ofMachines = (missing.Value ?? []).Where(row => wanted.Contains(row.Package)).Select(row => row.Source);
-        return [.. ofPackages.Union(ofMachines)];
     }
 
     // Null when the list can't be read whole; the reader sees why.
-    private async Task<HashSet<string>?> MachinesThatLack(string[] wanted)
+    private async Task<HashSet<string>?> MachinesThatLack(IEnumerable<string> wanted)
     {
         var machines = new HashSet<string>();
         foreach (var package in wanted)
