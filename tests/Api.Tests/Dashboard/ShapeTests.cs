@@ -1,11 +1,8 @@
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
-using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Domain.Agents;
-using NannyOrleans.Domain.Clusters;
 
 namespace NannyOrleans.Api.Tests.Dashboard;
 
-/// <summary>Where lines and points of pictures are.</summary>
+/// <summary>Where the lines of charts are.</summary>
 public sealed class ShapeTests
 {
     private static readonly DateTimeOffset Noon = new(2026, 11, 23, 12, 0, 0, TimeSpan.Zero);
@@ -37,36 +34,6 @@ public sealed class ShapeTests
         Assert.Equal(new ChartShape(string.Empty, 0, null, null, null), Chart((-5, 1.0))); // before the left edge
     }
 
-    [Fact]
-    public void Nodes_stand_at_the_middle_of_their_guests_and_nothing_lies_on_anything_else()
-    {
-        var counts = new GuestCounts(0, 0, 0, 0, 0, 0);
-        var totals = new ResourceTotals(0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
-        NodeView[] nodes = [.. new[] { "pve1", "pve2", "pve3" }.Select(name => new NodeView(Protocol.Ids.NodeName.Parse(name), null, null, NodeStatus.Online, null, null, [], null, null) { GuestCount = counts, GuestResources = totals })];
-        var cluster = new ClusterOverview(Protocol.Ids.ClusterId.Parse("c0123456789abcdef"), "lab", true, null) { NodeCount = new(3, 3, 0, 0, 0), GuestCount = counts, Resources = totals, GuestResources = totals };
-        AgentRow[] guests = [Guest("pve1", 100), Guest("pve1", 101), Guest("pve1", 102), Guest("pve3", 103)];
-        var shape = GraphShape.Of(cluster, nodes, guests);
-        Assert.Equal(1 + 3 + 4, shape.Points.Count);
-        Assert.Equal(3 + 4, shape.Edges.Count);
-        Assert.Equal(shape.Points.Count, shape.Points.Select(point => (point.X, point.Y)).Distinct().Count());
-        Assert.All(shape.Points, point => Assert.InRange(point.Y, 1, shape.Height - 1));
-        Assert.Equal(shape.Points.Single(point => point.Text is "pve1").Y, shape.Points.Single(point => point.Text is "CT 101 web").Y);
-        Assert.Equal(Mood.Good, shape.Points[0].Mood);
-    }
-
     private static ChartShape Chart(params (int Minute, double? Value)[] points) =>
         ChartShape.Of([.. points.Select(point => (Noon.AddMinutes(point.Minute), point.Value))], Noon, Noon.AddHours(1), TimeSpan.FromMinutes(11));
-
-    private static GuestRow Guest(string node, int vmid) => new()
-    {
-        Id = $"c0123456789abcdef-lxc-{vmid}",
-        Name = "web",
-        OsType = "linux",
-        ProxmoxRole = "guest",
-        ProxmoxNodeName = node,
-        ProxmoxVmid = $"{vmid}",
-        ProxmoxType = "lxc",
-        Status = "running",
-        Template = false,
-    };
 }

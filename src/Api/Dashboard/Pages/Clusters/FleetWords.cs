@@ -69,14 +69,11 @@ internal static class FleetWords
     public static FleetFacet[] Facets(MachineTally tally, PatchCounts patches) =>
         [OfPackages(tally, patches), OfApplications(tally), OfVulnerabilities(tally), OfRestart(tally.Restart), OfRelease(tally.Release)];
 
-    /// <summary>True when machines are judged by advisories.</summary>
-    public static bool HasVulnerabilities(MachineTally? tally) => tally is not null && Total(tally.Vulnerabilities) > 0;
-
     private static FleetFacet OfVulnerabilities(MachineTally tally)
     {
         var counts = tally.Vulnerabilities;
         var facet = new FleetFacet("Vulnerabilities", Glyph.Shield, Worst(counts), "/vulnerabilities");
-        if (!HasVulnerabilities(tally))
+        if (Total(counts) is 0)
         {
             return facet with { Figure = "Not checked", Detail = tally.All > tally.NotCovered ? "advisories are off" : null };
         }
