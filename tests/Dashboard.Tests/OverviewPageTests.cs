@@ -50,6 +50,18 @@ public sealed class OverviewPageTests
         await Expect(needs.GetByRole(AriaRole.Listitem)).ToHaveCountAsync(3);
         await Expect(page.Locator(".machine-tile").Last).ToBeInViewportAsync();
         await Inspect(tab, "twenty");
+        await tab.Become(Look.Phone);
+        await Expect(needs.GetByRole(AriaRole.Listitem).First).ToBeInViewportAsync();
+        await Expect(page.GetByLabel("Open problems")).ToBeInViewportAsync();
+        await tab.Become(Look.Light);
+        await tab.Visit("/topology?view=graph");
+        await Expect(page.Locator(".machine-tile")).ToHaveCountAsync(17);
+        await Inspect(tab, "graph");
+        await tab.Visit("/agents/homeassistant");
+        await Click(page, AriaRole.Button, "Show the install command");
+        await Expect(Region(page, "Connect a host")).ToContainTextAsync("as root");
+        await Inspect(tab, "not-covered");
+        await tab.Visit("/");
         await Click(page, AriaRole.Link, "All alerts");
         await Expect(page).ToHaveURLAsync("/alerts");
         await Expect(needs.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "paperless" })).ToContainTextAsync("Began");

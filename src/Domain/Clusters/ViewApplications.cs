@@ -39,7 +39,12 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
         new(guest.Updates, guest.Access, now, standsFor)
         {
             IsStopped = guest.Status is GuestStatus.Stopped,
-            Doubt = guest.ClaimedBy is null ? null : $"it {FailureAdvice.Of(NumberClaims.Code).Cause}.",
+            Doubt = guest switch
+            {
+                { ClaimedBy: not null } => $"it {FailureAdvice.Of(NumberClaims.Code).Cause}.",
+                { Status: GuestStatus.Unknown } => "no host reports it now.",
+                _ => null,
+            },
         };
 
     /// <summary>The facts of its facet.</summary>

@@ -192,6 +192,23 @@ public sealed class NeedsTests
         Assert.Equal("CVE-2099-1001 in openssl is known to be exploited. Install version 3.5.4-1.", first.Cause);
     }
 
+    [Theory]
+    [InlineData("load", false)]
+    [InlineData("memory", false)]
+    [InlineData("disk", true)]
+    public void Only_what_can_stop_an_update_needs_a_decision(string kind, bool needsDecision)
+    {
+        var row = Assert.Single(Needs.Of(new() { Alerts = [new(kind, AlertLevel.Warning, "key", "pve1 is at 95 %", "/") { Id = "1" }] }));
+        Assert.Equal((true, needsDecision), (row.NeedsPerson, row.NeedsDecision));
+    }
+
+    [Theory]
+    [InlineData(FacetState.NotApplicable, FacetCode.NoApplications, false)]
+    [InlineData(FacetState.NotApplicable, FacetCode.NotCovered, true)]
+    [InlineData(FacetState.Off, FacetCode.NotLookedFor, true)]
+    public void A_facet_that_does_not_apply_has_no_mark(FacetState state, string code, bool hasMark) =>
+        Assert.Equal(hasMark, Moods.HasMark(nameof(Facets.Applications), new(state, code, "words")));
+
     [Fact]
     public void A_package_that_a_group_holds_is_not_selected()
     {

@@ -8,6 +8,7 @@ using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Tests.Verdicts;
@@ -226,6 +227,21 @@ public sealed class ApplicationFacetTests
         var items = PatchFindings.Read(document, "compose")!.Applications!;
         Assert.Equal(new NewerTag("18") { InSameLine = "16.2", File = "/a", Line = 7, Optional = true }, items[0].NewerTag);
         Assert.Equal((true, 256), (items[1].HasOldTag, items[1].NewerTag!.File!.Length));
+    }
+
+    [Theory]
+    [InlineData(GuestStatus.Running, FacetState.NeedsWork)]
+    [InlineData(GuestStatus.Unknown, FacetState.Unknown)]
+    public void A_newer_image_counts_only_while_a_host_reports_its_guest(GuestStatus status, FacetState state)
+    {
+        Take(Sees("compose"), Check(Web));
+        var seen = new GuestSeen(new(100), GuestType.Lxc, "shop", GuestStatus.Running, "debian", null, null, false, null);
+        var guest = new GuestView("shop", seen, status, PlatformFamily.Debian, default, null)
+        {
+            Patches = known.Patches,
+            OtherSources = known.OtherSources,
+        };
+        Assert.Equal(state, ApplicationVerdict.Of(ViewApplications.Of(guest, Noon, TimeSpan.FromDays(2)).Facts()).State);
     }
 
     [Fact]

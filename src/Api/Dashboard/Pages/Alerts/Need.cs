@@ -25,6 +25,9 @@ public sealed record Need(NeedRank Rank, string Who, string Cause, NeedHelp? Hel
     /// <summary>False for what is muted, has ended, or is only news.</summary>
     public bool NeedsPerson => Rank is not NeedRank.Information && Alert is null or { Muted: null, EndedAt: null };
 
+    /// <summary>True for a row of "Needs you". Load and memory stop no update, so only the list of alerts has them.</summary>
+    public bool NeedsDecision => NeedsPerson && Alert?.Kind is not ("load" or "memory");
+
     /// <summary>How it is meant.</summary>
     public Mood Mood => Rank switch
     {

@@ -75,7 +75,7 @@ public abstract class NeedsPage : LivePage, IDisposable
     {
         get
         {
-            var read = Rows?.Count(row => row.NeedsPerson) ?? 0;
+            var read = Rows?.Count(row => row.NeedsDecision) ?? 0;
             if (OpenAlerts.Value is not [.., { Severity: not AlertLevel.Info }] alerts)
             {
                 return read;
