@@ -8,6 +8,7 @@ namespace NannyOrleans.Api.Http;
 internal static partial class LocalTime
 {
     private const string Field = "yyyy-MM-dd'T'HH:mm";
+    private const string DayForm = "d MMM yyyy";
 
     /// <summary>What a field holds, as UTC; null when that is nothing or no time.</summary>
     public static string? ToUtc(string? local, TimeZoneInfo zone) => ForApi(Moments.ReadDate(local, zone));
@@ -28,15 +29,35 @@ internal static partial class LocalTime
     /// <summary>What a field holds, as the API takes times; what is none stays as it is, and the API says what is wrong with it.</summary>
     public static string Read(string text, TimeZoneInfo zone) => ToUtc(text, zone) ?? text;
 
-    /// <summary>Rewrites the UTC times in a message for a time zone.</summary>
-    public static string InText(string text, TimeZoneInfo zone) => Universal().Replace(text, found =>
-        OfAddress(found.Value) is { } at
-            ? TimeZoneInfo.ConvertTime(at, zone).ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)
-            : found.Value);
+    /// <summary>A moment as pages show it: <c>Tue 29 Dec 2026, 04:54</c>.</summary>
+    public static string Moment(DateTimeOffset at, TimeZoneInfo? zone) =>
+        TimeZoneInfo.ConvertTime(at, zone ?? TimeZoneInfo.Utc).ToString($"ddd {DayForm}, HH:mm", CultureInfo.InvariantCulture);
+
+    /// <summary>The same to the second, for a log.</summary>
+    public static string Second(DateTimeOffset at, TimeZoneInfo? zone) => $"{Moment(at, zone)}:{at.Second:00}";
+
+    /// <summary>A day as pages show it: <c>29 Dec 2026</c>.</summary>
+    public static string Day(DateOnly day) => day.ToString(DayForm, CultureInfo.InvariantCulture);
+
+    /// <summary>The day of a moment.</summary>
+    public static string Day(DateTimeOffset at, TimeZoneInfo? zone) =>
+        Day(DateOnly.FromDateTime(TimeZoneInfo.ConvertTime(at, zone ?? TimeZoneInfo.Utc).DateTime));
+
+    /// <summary>Gives the UTC times and the days in a message the form of pages.</summary>
+    public static string InText(string text, TimeZoneInfo zone)
+    {
+        var local = Universal().Replace(text, found => OfAddress($"{found.Groups[1]}Z") is { } at ? Moment(at, zone) : found.Value);
+        return NamedDay().Replace(
+            local, found => DateOnly.TryParse(found.Value, CultureInfo.InvariantCulture, out var day) ? Day(day) : found.Value);
+    }
 
     private static string? ForApi(Reading<DateTimeOffset> time) =>
         time.Problem is null ? time.Value.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) : null;
 
-    [GeneratedRegex("[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}:[0-9]{2}Z")]
+    [GeneratedRegex("([0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}:[0-9]{2})(?:Z| UTC)")]
     private static partial Regex Universal();
+
+    // A version or a tag may look like a day, so the word before it must fit.
+    [GeneratedRegex(@"(?<=\b(?:on|until|is from) )[0-9]{4}-[0-9]{2}-[0-9]{2}(?=$|[.,]( |$))")]
+    private static partial Regex NamedDay();
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -123,8 +122,7 @@ public sealed record Evidence
             return (code, $"{failed} Not rolled back: {NoRollback ?? "there is no snapshot"}.");
         }
 
-        var time = Snapshot?.At.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture) ?? "the snapshot";
-        var message = $"Update undone: {failed} Changes since {time} are lost.";
+        var message = $"Update undone: {failed} Changes since the snapshot are lost.";
         if (IsCleared())
         {
             message += $" {Cleared}";

@@ -9,7 +9,10 @@ public sealed class LocalTimeTests
     private static readonly TimeZoneInfo Berlin = TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin");
 
     [Theory]
-    [InlineData("pve1 reported at 2026-12-18 23:41:12Z.", "pve1 reported at 2026-12-19 00:41:12.")]
+    [InlineData("pve1 reported at 2026-12-18 23:41:12Z.", "pve1 reported at Sat 19 Dec 2026, 00:41.")]
+    [InlineData("Changes since 2026-12-29 03:54:42 UTC are lost.", "Changes since Tue 29 Dec 2026, 04:54 are lost.")]
+    [InlineData("updates until 2030-06-30", "updates until 30 Jun 2030")]
+    [InlineData("It has the tag 2030-06-30.", "It has the tag 2030-06-30.")]
     [InlineData("named 2026-99-99 99:99:99Z", "named 2026-99-99 99:99:99Z")]
     public void Times_in_a_message_are_shown_in_the_readers_zone(string said, string shown) =>
         Assert.Equal(shown, LocalTime.InText(said, TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin")));

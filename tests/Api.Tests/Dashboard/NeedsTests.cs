@@ -105,8 +105,8 @@ public sealed class NeedsTests
             Failed = [Failing(new("no-space", "full"))],
             Now = Sunday.AddHours(-18),
         };
-        Assert.Equal(["Needs approval by Sunday 20 Dec, 03:00.", "Has no space left."], Needs.Of(facts).Select(row => row.Cause));
-        Assert.Equal("Needs approval by Sunday 20 Dec, 07:00.", Needs.Of(facts with { Now = Sunday })[0].Cause);
+        Assert.Equal(["Needs approval by Sun 20 Dec 2026, 03:00.", "Has no space left."], Needs.Of(facts).Select(row => row.Cause));
+        Assert.Equal("Needs approval by Sun 20 Dec 2026, 07:00.", Needs.Of(facts with { Now = Sunday })[0].Cause);
         var approved = Guests() with { Current = Asking with { Status = RunStatus.Ready } };
         Assert.Equal("shop", Assert.Single(Needs.Of(facts with { Schedules = [approved] })).Who);
     }
@@ -138,7 +138,7 @@ public sealed class NeedsTests
         var freeze = new RunFreeze("Holidays", Sunday.AddDays(13), SkipsAll: true, "Frozen until 1 Jan (Holidays).");
         var after = Guests().Next! with { Start = Sunday.AddDays(14), Targets = 5 };
         var rows = new GlanceRows(TimeZoneInfo.Utc) { Schedules = [Guests() with { Frozen = freeze, NextUnfrozen = after }] }.All();
-        Assert.Equal([("Sun 20 Dec, 03:00", "Frozen"), ("Sun 3 Jan, 03:00", "Next")], rows.Select(row => (row.Title, row.Label)));
+        Assert.Equal([("Sun 20 Dec 2026, 03:00", "Frozen"), ("Sun 3 Jan 2027, 03:00", "Next")], rows.Select(row => (row.Title, row.Label)));
         Assert.EndsWith(freeze.Text, rows[0].Detail);
     }
 
@@ -150,7 +150,7 @@ public sealed class NeedsTests
         var rows = new GlanceRows(TimeZoneInfo.Utc) { Schedules = [once with { NextUnfrozen = once.Next }], ClusterNames = names }.All();
         Assert.Equal("/campaigns", Assert.Single(rows).Page);
         Assert.StartsWith("Rolling update of home: ", rows[0].Detail);
-        Assert.Equal("Once, on Sunday 20 Dec 03:00", ScheduleWords.When(once, TimeZoneInfo.Utc));
+        Assert.Equal("Once, on Sun 20 Dec 2026, 03:00", ScheduleWords.When(once, TimeZoneInfo.Utc));
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Globalization;
+using NannyOrleans.Api.Http;
 using NannyOrleans.Domain;
 using NannyOrleans.Readers;
 
@@ -40,7 +41,7 @@ internal static class Show
         var span = (now - at).Duration();
         if (span.TotalDays >= 7)
         {
-            return TimeZoneInfo.ConvertTime(at, zone).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+            return LocalTime.Day(at, zone);
         }
 
         if (span.TotalMinutes < 1)

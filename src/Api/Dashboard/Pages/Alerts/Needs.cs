@@ -1,7 +1,7 @@
-using System.Globalization;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
@@ -150,7 +150,7 @@ internal sealed class Needs
 
             // A late approval still starts the run, until its window ends.
             var deadline = facts.Now < run.Start ? run.Start : run.End;
-            var time = TimeZoneInfo.ConvertTime(deadline, facts.Zone).ToString("dddd d MMM, HH:mm", CultureInfo.InvariantCulture);
+            var time = LocalTime.Moment(deadline, facts.Zone);
             var page = $"/schedules/{Uri.EscapeDataString(schedule.Name)}";
             var machines = run.Total - run.Skipped - run.Failed - run.Succeeded;
             yield return new(NeedRank.Approval, schedule.Name, $"Needs approval by {time}.", new("Review", page))

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Protocol.Ids;
@@ -145,12 +146,12 @@ internal static partial class CampaignWords
     /// <summary>A span of time, as exact as a person needs it.</summary>
     public static string Time(TimeSpan span) => span is { TotalMinutes: >= 1 and < 60 } ? $"{span.Minutes} min" : Show.Span(span);
 
-    /// <summary>A moment by the reader's clock: "at 03:00" on the day of <paramref name="now"/>, else "on Sat 9 Jan at 03:00".</summary>
+    /// <summary>A moment by the reader's clock: "at 03:00" on the day of <paramref name="now"/>, else "on Sat 9 Jan 2027, 03:00".</summary>
     public static string Clock(DateTimeOffset at, DateTimeOffset now, TimeZoneInfo? zone)
     {
         var local = TimeZoneInfo.ConvertTime(at, zone ?? TimeZoneInfo.Utc);
         var isToday = local.Date == TimeZoneInfo.ConvertTime(now, zone ?? TimeZoneInfo.Utc).Date;
-        return local.ToString(isToday ? "'at' HH:mm" : "'on' ddd d MMM 'at' HH:mm", CultureInfo.InvariantCulture);
+        return isToday ? local.ToString("'at' HH:mm", CultureInfo.InvariantCulture) : $"on {LocalTime.Moment(at, zone)}";
     }
 
     /// <summary>How a campaign's status is meant.</summary>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Campaigns;
@@ -179,7 +178,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
     private GlanceRow Coming(DateTimeOffset start, string detail, string page) =>
         new(Time(start), detail, Next, page) { Icon = Glyph.Clock, At = start };
 
-    private string Time(DateTimeOffset at) => TimeZoneInfo.ConvertTime(at, zone).ToString("ddd d MMM, HH:mm", CultureInfo.InvariantCulture);
+    private string Time(DateTimeOffset at) => ScheduleWords.Time(at, zone);
 
     private static GlanceRow Busy(string title, string detail, string page) =>
         new(title, detail, Now, page) { Mood = Mood.Busy, IsAhead = true };

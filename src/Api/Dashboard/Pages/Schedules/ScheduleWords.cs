@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
@@ -20,17 +21,17 @@ internal static class ScheduleWords
     public static readonly (string Source, string Label)[] Sources =
         [.. UpdateSourceList.All.Where(kind => kind.Label is not null).Select(kind => (kind.Name, kind.Label!))];
 
-    /// <summary>A time in a list, such as "Sun 20 Dec, 03:00".</summary>
-    public const string Short = "ddd d MMM, HH:mm";
-
     public static readonly (string Address, string Text)[] Path = [("/schedules", "Schedules")];
 
     public static string PageOf(string schedule) => $"/schedules/{Uri.EscapeDataString(schedule)}";
 
     public static string What(ScheduleSpec spec) => Actions.First(one => one.Value == spec.Action).Text;
 
-    public static string Time(DateTimeOffset at, TimeZoneInfo? zone, string format = "dddd d MMM HH:mm") =>
-        TimeZoneInfo.ConvertTime(at, zone ?? TimeZoneInfo.Utc).ToString(format, CultureInfo.InvariantCulture);
+    public static string Time(DateTimeOffset at, TimeZoneInfo? zone) => LocalTime.Moment(at, zone);
+
+    /// <summary>The time alone, where its day is shown beside it.</summary>
+    public static string Clock(DateTimeOffset at, TimeZoneInfo zone) =>
+        TimeZoneInfo.ConvertTime(at, zone).ToString("HH:mm", CultureInfo.InvariantCulture);
 
     /// <summary>A length of time, such as "4 h", "90 min" or "2 days".</summary>
     public static string Length(int minutes) => minutes switch
