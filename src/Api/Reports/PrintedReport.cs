@@ -105,7 +105,7 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
             "None.",
             new("Machine", judged => judged.Machine.Name, "who"),
             new("Status", Status) { ClassesOf = ClassOf },
-            new("Reason", judged => judged.Reason));
+            new("Reason", judged => ReportCauses.Of(judged.Reason)));
         paper.Table(
             "Held packages",
             report.Holds,
@@ -181,7 +181,7 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
             .Select(found => (found.Id, Text: found.Facet.Reason))
             .Concat(ofApplications)
             .Concat(notLookedAt)
-            .ToLookup<(string Id, string? Text), string?, string>(found => found.Text, found => found.Id);
+            .ToLookup<(string Id, string? Text), string?, string>(found => ReportCauses.Of(found.Text), found => found.Id);
         if (remarks.Count > 0)
         {
             paper.Table<IGrouping<string?, string>>(

@@ -167,7 +167,7 @@ public sealed class NeedsTests
         var tally = new MachineTally(1, 2, 0, 0, 0, new(2, 0, 0, 1), new(0, 0, 0, 3), new(3, 0, 0, 0)) { Applications = new(1, 0, 0, 1) };
         Assert.Equal(
             [
-                ("2 up to date", Mood.Unknown), ("1 with nothing newer", Mood.Unknown), ("Not checked", Mood.Unknown),
+                ("2 machines are fine", Mood.Unknown), ("1 machine is fine", Mood.Unknown), ("Not checked", Mood.Unknown),
                 ("Not checked", Mood.Unknown), ("All supported", Mood.Good),
             ],
             FleetWords.Facets(tally, new(2, 0, 1, 0, 0, 0)).Select(facet => (facet.Figure, facet.Mood)));

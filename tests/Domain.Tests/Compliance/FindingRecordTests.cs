@@ -194,6 +194,23 @@ public sealed class FindingRecordTests
     }
 
     [Fact]
+    public void A_finding_says_what_to_do_on_each_machine_where_they_differ()
+    {
+        WatchedFindings[] machines =
+        [
+            Named("db", FindingState.OldCode), Named("shop", FindingState.Fixable) with { Held = ["*"] },
+            Named("web", FindingState.Fixable), Named("wiki", FindingState.Fixable),
+        ];
+        Assert.Equal(
+            "Install version 3.0.9-1 on web and wiki. Release the hold and install version 3.0.9-1 on shop. "
+            + "The fix is installed. Restart the services on db. It is open",
+            Assert.Single(ExploitedAlerts.Find(machines, [], [], Some.Noon)).Text.Split("exploited. ")[1]);
+
+        static WatchedFindings Named(string name, FindingState state) =>
+            new(Web with { Id = name, Name = name }, CountsOf([Exploited with { State = state }]), PlatformFamily.Debian, []);
+    }
+
+    [Fact]
     public void A_finding_lasts_while_its_machine_is_unknown_unless_the_risk_is_accepted_and_no_other_machine_keeps_it()
     {
         See(0, [Exploited]);

@@ -80,12 +80,12 @@ internal static class FleetWords
 
         if (counts.Urgent + counts.NeedsWork is 0)
         {
-            return WithoutWork(facet, counts, "No fix is missing", "with all fixes");
+            return WithoutWork(facet, counts, "No fix is missing");
         }
 
         var figure = Show.Count(counts.Urgent + counts.NeedsWork, "machine needs work", "machines need work");
-        var urgent = Counted(counts.Urgent, "with an exploited one", "with an exploited one");
-        return facet with { Figure = figure, Detail = Listed(urgent, NotChecked(counts)) };
+        var urgent = Counted(counts.Urgent, "has an exploited one", "have an exploited one");
+        return facet with { Figure = figure, Detail = Sentences(urgent, NotChecked(counts)) };
     }
 
     private static FleetFacet OfApplications(MachineTally tally)
@@ -101,7 +101,7 @@ internal static class FleetWords
 
         if (counts.NeedsWork is 0)
         {
-            return WithoutWork(facet, counts, "Nothing newer", "with nothing newer");
+            return WithoutWork(facet, counts, "Nothing newer");
         }
 
         var needingWork = Show.Count(counts.NeedsWork, "machine needs work", "machines need work");
@@ -114,9 +114,9 @@ internal static class FleetWords
         var facet = new FleetFacet("Packages", Glyph.Package, Worst(counts), "/updates?by=package");
         if (patches.Updates > 0)
         {
-            var detail = Listed(
+            var detail = Sentences(
                 $"on {Show.Count(patches.Pending, "machine")}",
-                tally.SecurityUpdates > 0 ? $"{Show.Number(tally.SecurityUpdates)} for security" : null,
+                tally.SecurityUpdates > 0 ? Show.Count(tally.SecurityUpdates, "is for security", "are for security") : null,
                 NotChecked(counts));
             return facet with { Figure = $"{Show.Count(patches.Updates, "update")} pending", Detail = detail };
         }
@@ -127,7 +127,7 @@ internal static class FleetWords
             return facet with { Figure = figure, Detail = NotChecked(counts), Page = "/guests?state=needs-work" };
         }
 
-        return WithoutWork(facet, counts, "Up to date", "up to date");
+        return WithoutWork(facet, counts, "Up to date");
     }
 
     private static FleetFacet OfRestart(VerdictCounts counts)
@@ -135,10 +135,10 @@ internal static class FleetWords
         var facet = new FleetFacet("Restart", Glyph.Restart, Worst(counts), "/guests?state=restart");
         if (counts.NeedsWork is 0)
         {
-            return WithoutWork(facet, counts, "None needed", "without old code");
+            return WithoutWork(facet, counts, "None needed");
         }
 
-        var detail = Listed(counts.NeedsWork is 1 ? "still runs old code" : "still run old code", NotChecked(counts));
+        var detail = Sentences(counts.NeedsWork is 1 ? "still runs old code" : "still run old code", NotChecked(counts));
         return facet with { Figure = Show.Count(counts.NeedsWork, "machine"), Detail = detail };
     }
 
@@ -149,22 +149,25 @@ internal static class FleetWords
         var ending = Counted(counts.NeedsWork, "ends soon", "end soon");
         if (ended is null && ending is null)
         {
-            return WithoutWork(facet, counts, "All supported", "supported");
+            return WithoutWork(facet, counts, "All supported");
         }
 
         var supported = Counted(counts.Fine, "is supported", "are supported");
-        return facet with { Figure = ended ?? ending!, Detail = Listed(ended is null ? null : ending, supported, NotChecked(counts)) };
+        return facet with { Figure = ended ?? ending!, Detail = Sentences(ended is null ? null : ending, supported, NotChecked(counts)) };
     }
 
-    private static FleetFacet WithoutWork(FleetFacet facet, VerdictCounts counts, string allFine, string fine) => counts switch
+    private static FleetFacet WithoutWork(FleetFacet facet, VerdictCounts counts, string allFine) => counts switch
     {
         { Fine: 0, Unknown: 0 } => facet with { Figure = "Does not apply" },
         { Fine: 0 } => facet with { Figure = "Not checked", Detail = Show.Count(counts.Unknown, "machine") },
         { Unknown: 0 } => facet with { Figure = allFine, Detail = Show.Count(counts.Fine, "machine") },
-        _ => facet with { Figure = $"{Show.Number(counts.Fine)} {fine}", Detail = NotChecked(counts) },
+        _ => facet with { Figure = Show.Count(counts.Fine, "machine is fine", "machines are fine"), Detail = NotChecked(counts) },
     };
 
-    private static string? NotChecked(VerdictCounts counts) => Counted(counts.Unknown, "machine not checked", "machines not checked");
+    private static string? NotChecked(VerdictCounts counts) =>
+        Counted(counts.Unknown, "machine is not checked", "machines are not checked");
+
+    private static string Sentences(params string?[] parts) => string.Join(". ", parts.OfType<string>());
 
     private static string? Counted(int number, string one, string? many = null) => number is 0 ? null : Show.Count(number, one, many);
 
