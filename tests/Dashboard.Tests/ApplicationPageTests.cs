@@ -83,6 +83,7 @@ public sealed class ApplicationPageTests
         await Expect(note.GetByRole(AriaRole.Listitem)).ToHaveCountAsync(3);
         await Expect(page.GetByLabel("Install application:pihole")).ToBeDisabledAsync();
         await DashboardPageTests.Inspect(tab, "one-list", Look.DarkPhone, Look.Light);
+        await staged.TakePicture("one-list", Look.Phone, wholePage: true);
         await tab.Become(Look.Light);
         await Button("Allow for this machine").ClickAsync();
         await host.Report(HelperFound(await host.NextPatch()));

@@ -202,7 +202,7 @@ public sealed class FindingRecordTests
             Named("web", FindingState.Fixable), Named("wiki", FindingState.Fixable),
         ];
         Assert.Equal(
-            "Install version 3.0.9-1 on web and wiki. Release the hold and install version 3.0.9-1 on shop. "
+            "Install version 3.0.9-1 on web, wiki. Release the hold and install version 3.0.9-1 on shop. "
             + "The fix is installed. Restart the services on db. It is open",
             Assert.Single(ExploitedAlerts.Find(machines, [], [], Some.Noon)).Text.Split("exploited. ")[1]);
 

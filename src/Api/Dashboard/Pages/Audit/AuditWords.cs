@@ -7,20 +7,21 @@ internal static class AuditWords
 {
     private static readonly (string Code, string Words)[] Words =
     [
-        ("patch dry-run", "check"), ("patch apply", "installation"), ("package exceptions", "holds"), ("package exception", "hold"),
+        ("patch dry-run", "check"), ("patch apply", "installation"), ("package-exception", "hold"),
         ("campaign", "rolling update"), ("operation", "task"), ("job", "task"), ("patch", "check or installation"), ("reboot", "restart"),
     ];
 
     /// <summary>Such as <c>Add hold</c>, or <c>Queue task: rollback</c>.</summary>
     public static string Of(string action, string? detail)
     {
-        var words = action.Replace('-', ' ');
+        var words = action;
         if (detail?.Split([", ", ": ", "; "], StringSplitOptions.None) is [var task, var work, ..]
             && task.StartsWith("operation ", StringComparison.Ordinal))
         {
             words = $"{words}: {work}";
         }
 
-        return Wording.Capital(Words.Aggregate(words, (text, one) => text.Replace(one.Code, one.Words, StringComparison.Ordinal)));
+        words = Words.Aggregate(words, (text, one) => text.Replace(one.Code, one.Words, StringComparison.Ordinal));
+        return Wording.Capital(words.Replace('-', ' '));
     }
 }

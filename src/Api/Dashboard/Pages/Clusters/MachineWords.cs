@@ -45,6 +45,8 @@ internal static class MachineWords
             FacetCode.OldCode when worst == facets.Vulnerabilities => "It has vulnerabilities that a restart closes.",
             FacetCode.Pending when worst == facets.Applications => $"Its applications need work: {worst.Summary}.",
             FacetCode.NotChecked when ReferenceEquals(worst, facets.Applications) => "Not all of its images and applications are checked.",
+            FacetCode.Pending when facets.Applications.Code is FacetCode.Pending =>
+                $"It lacks {worst.Summary}. It also has {facets.Applications.Summary.Split(", ")[0]}.",
             FacetCode.Pending => $"It lacks {worst.Summary}.",
             FacetCode.Worse => "It is worse since an update.",
             FacetCode.RestartNeeded => "It needs a restart.",
