@@ -16,6 +16,8 @@ Usage, as root: curl -fsSL SERVER/install.sh | sh -s -- [OPTION...]
   --update-commands   allow helper scripts and update commands in guests; --no-update-commands ends that
   --server URL        the server as this host reaches it
   --from DIRECTORY    take the packages from a copy of the repository, not from the server
+  --authority FINGERPRINT
+                      trust the server's own certificate authority if it has this fingerprint; only for this server
   --uninstall         remove the agent with its settings and its registration; its snapshots and backups are removed or named
 
 http_proxy, https_proxy and no_proxy are used, and kept for the agent. apt's own proxy is not used for the server.
@@ -30,9 +32,10 @@ fail() { printf 'install.sh: %s\n' "$1" >&2; exit "${2:-1}"; }
 read_options() {
     key='' from='' all_nodes='' uninstall='' watch_only='' update_commands='' switches=''
     while [ $# -gt 0 ]; do
-        case $1,$# in --key,1 | --server,1 | --from,1) fail "$1 needs a value. See --help" 2 ;; esac
+        case $1,$# in --key,1 | --authority,1 | --server,1 | --from,1) fail "$1 needs a value. See --help" 2 ;; esac
         case $1 in
             --key) key=$(printf %s "${2:-none}" | tr -d ' :' | tr A-F a-f); shift ;;
+            --authority) authority=$(printf %s "${2:-none}" | tr -d ' :' | tr A-F a-f); shift ;;
             --server) server=${2%/}; shift ;;
             --from) from=$(realpath -e -- "$2") || fail "--from must be the directory that ./nanny package made." 2; shift ;;
             --all-nodes) all_nodes=yes ;;
@@ -48,10 +51,51 @@ read_options() {
     done
 }
 
+# download PATH FILE [CURL_OPTION WGET_OPTION]
+download() {
+    if command -v curl >/dev/null; then
+        curl -fsSL --max-time 60 -o "$2" ${3:+"$3"} "$server/$1"
+    else
+        wget -q -T 60 -t 1 -O "$2" ${4:+"$4"} "$server/$1"
+    fi
+}
+
 # fetch PATH FILE
 fetch() {
-    if command -v curl >/dev/null; then curl -fsSL --max-time 60 -o "$2" "$server/$1"; else wget -q -T 60 -t 1 -O "$2" "$server/$1"; fi ||
-        fail "$server/$1 could not be fetched. Is that the server's address as this host reaches it? --server names another."
+    cure="Is that the server's address as this host reaches it? --server names another."
+    if [ -e "$work/trusted.pem" ]; then
+        CURL_CA_BUNDLE=$work/trusted.pem download "$1" "$2" '' "--ca-certificate=$work/trusted.pem" ||
+            fail "$server/$1 could not be fetched. $cure The server's certificate must have that name: see NANNY_Tls__Names."
+    else
+        download "$1" "$2" || fail "$server/$1 could not be fetched. $cure If it has its own certificate authority, add --authority."
+    fi
+}
+
+# take_authority FILE: trusts it if it has the fingerprint. The PEM is written anew from the bytes that were checked, so nothing else
+# in the file is trusted with it.
+take_authority() {
+    sed '/^-----/d' "$1" | tr -d '\r' | base64 -d >"$work/authority.der" 2>/dev/null || true
+    found=$(sha256sum <"$work/authority.der" | cut -c 1-64)
+    [ "${authority:-$found}" = "$found" ] || return 1
+    authority=$found
+    { echo '-----BEGIN CERTIFICATE-----'; base64 -w 64 "$work/authority.der"; echo '-----END CERTIFICATE-----'; } >"$work/authority.pem"
+    trust "$work/authority.pem"
+}
+
+# A host keeps its authority unless another is named.
+check_authority() {
+    case $server in
+        https:*) ;;
+        *) [ -z "$authority" ] || fail "--authority needs a server address that begins with https://." 2; return 0 ;;
+    esac
+    if [ ! -s "$etc/authority.pem" ] || ! take_authority "$etc/authority.pem"; then
+        [ -n "$authority" ] || return 0
+        download authority.pem "$work/offered.pem" --insecure --no-check-certificate ||
+            fail "$server/authority.pem could not be fetched. Is that the server's address, and has it its own authority?"
+        take_authority "$work/offered.pem" ||
+            fail "The server's authority has the fingerprint $found, not $authority. Nothing was installed. Copy the line again."
+    fi
+    say "Server's authority: $authority"
 }
 
 check_key() {
@@ -83,6 +127,13 @@ write_apt_conf() {
         printf '#clear Acquire::%s::%s;\n' "$scheme" Proxy "$scheme" Proxy-Auto-Detect "$scheme" ProxyAutoDetect
         printf 'Acquire::%s::Proxy "%s";\n' "$scheme" "$proxy"
     done | install -m 600 /dev/stdin "$work/apt.conf"
+    [ ! -e "$work/trusted.pem" ] || printf 'Acquire::https::CaInfo "%s";\n' "$work/trusted.pem" >>"$work/apt.conf"
+}
+
+# trust FILE: our own downloads then accept this authority beside the system's. The system's list itself is not changed.
+trust() {
+    cat "$1" >"$work/trusted.pem"
+    [ ! -e /etc/ssl/certs/ca-certificates.crt ] || { echo && cat /etc/ssl/certs/ca-certificates.crt; } >>"$work/trusted.pem"
 }
 
 # The source is kept out of apt's own: a server that is down must not fail the host's updates, and those must not replace the agent.
@@ -115,7 +166,18 @@ proxies() { env | grep -iE "^(https?|no)_proxy=[^']+$" | sed "s/=\(.*\)/='\1'/";
 config_has() { [ -e "$etc/config.yml" ] && tr -d '\000' <"$etc/config.yml" | tr '\r' '\n' | LC_ALL=C grep -aiq "$@"; }
 names_a_server() { config_has -E '^[^#;/A-Za-z]*api[-_. ]?url'; }
 
+# Whether the agent calls the same machine without encryption, by the line that this script has written. It keeps its registration then.
+moves_to_https() {
+    plain=$(sed -nE 's|^api_url: http://([^ ,/]+)/?$|\1|p' "$etc/config.yml" | sed 's/:[0-9]*$//')
+    [ -n "$plain" ] && [ "https://$plain" = "$(printf %s "$server" | sed 's/:[0-9]*$//')" ]
+}
+
 register() {
+    if [ -n "$authority" ]; then
+        install -m 644 "$work/authority.pem" "$etc/authority.pem.new" && sync "$etc/authority.pem.new"
+        mv "$etc/authority.pem.new" "$etc/authority.pem"
+    fi
+    if names_a_server && moves_to_https; then sed -i "s|^api_url: http://.*|api_url: $server|" "$etc/config.yml"; fi
     names_a_server || printf '\napi_url: %s\n' "$server" >>"$etc/config.yml"
     [ -z "$watch_only" ] || nannyagent set watch_only "$watch_only"
     [ -z "$update_commands" ] || nannyagent set update_commands "$update_commands"
@@ -182,6 +244,7 @@ on_other_nodes() {
 }
 
 main() {
+    authority=''
     read_options "$@"
     [ "$(id -u)" = 0 ] || fail "Run this as root."
     { command -v apt-get >/dev/null && [ -d /run/systemd/system ]; } ||
@@ -201,13 +264,14 @@ main() {
 
     printf %s "$server" | grep -zqxE 'https?://[][A-Za-z0-9._:/-]+' ||
         fail "--server must be the server's address, such as https://nanny.example.com" 2
-    if names_a_server && ! config_has -F "$server"; then
+    if names_a_server && ! config_has -F "$server" && ! moves_to_https; then
         fail "$etc/config.yml names another server than $server. Use that address with --server, or --uninstall first."
     fi
+    check_authority
     check_key
     install_agent
     register
-    [ -z "$all_nodes" ] || on_other_nodes "--key $fingerprint --server '$server'$switches"
+    [ -z "$all_nodes" ] || on_other_nodes "--key $fingerprint${authority:+ --authority $authority} --server '$server'$switches"
 }
 
 { main "$@" </dev/null; }

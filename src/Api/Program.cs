@@ -69,6 +69,11 @@ if (KeyRotationVerb.Is(args))
     return await KeyRotationVerb.Run(args);
 }
 
+if (AuthorityVerb.Is(args))
+{
+    return AuthorityVerb.Run(args);
+}
+
 if (AuditVerbs.Is(args))
 {
     return await AuditVerbs.Run(args);
@@ -87,12 +92,12 @@ static WebApplication Build(string[] args)
     // Settings lie beside the program, wherever it is started from.
     var builder = WebApplication.CreateBuilder(new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory });
     var settings = ServerSettings.AddTo(builder.Configuration);
-    builder.WebHost.AddListening(builder.Configuration);
     AccountsStart.FirstPasswordOf(builder.Configuration);
     builder.AddTelemetry("nanny-api");
     builder.AddHealth();
     var silo = SiloOptions.Read(builder.Configuration);
     silo.MakeDataDirectory();
+    builder.WebHost.AddListening(builder.Configuration, silo);
 
     // The tables come before whatever reads them: hosted services start in this order.
     var access = AccessOptions.Read(builder.Configuration);
@@ -152,6 +157,7 @@ static WebApplication Build(string[] args)
     app.Use(app.Services.GetRequiredService<ApiPipeline>().Take);
     app.UseRouting();
     app.UseSecurityHeaders();
+    app.Use(app.Services.GetRequiredService<PlainPort>().LetIn);
     app.UseForwardedHeaders();
     app.UseExceptionHandler();
     app.UseStatusCodePages();
@@ -218,7 +224,9 @@ static WebApplication Build(string[] args)
     var packages = PackageRepository.Read(builder.Configuration);
     packages.Map(app);
     var server = ServerViews.Of(app.Services.GetRequiredService<TimeProvider>().GetUtcNow(), silo, limits, access, oidc, telemetry);
-    audited.MapServer(server with { ReleaseKey = packages.Fingerprint });
+    var authority = app.Services.GetService<OwnCertificate>()?.Authority;
+    audited.MapServer(server with { ReleaseKey = packages.Fingerprint, Authority = authority?.Fingerprint });
+    HttpsEndpoints.Map(app, audited, silo, packages.Fingerprint);
     app.MapHub<NannyOrleans.Api.Agents.AgentHub>(NannyOrleans.Protocol.AgentHub.Path, ServerLimits.Bound);
     app.MapDashboard();
     app.CheckAudited();

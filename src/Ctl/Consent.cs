@@ -9,7 +9,8 @@ internal static class Consent
 
     public static Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Do not ask.", Arity = ArgumentArity.Zero };
 
-    private static bool CanAsk => !Console.IsInputRedirected && !Console.IsErrorRedirected;
+    /// <summary>Whether there is a terminal to ask on.</summary>
+    public static bool CanAsk => !Console.IsInputRedirected && !Console.IsErrorRedirected;
 
     /// <summary>Refuses a command that would have to ask where there is nobody to answer, before it has done anything.</summary>
     public static void MustBePossible(ParseResult parsed)
@@ -26,11 +27,12 @@ internal static class Consent
     public static bool IsGiven(ParseResult parsed, string question)
     {
         MustBePossible(parsed);
-        if (parsed.GetValue(Yes))
-        {
-            return true;
-        }
+        return parsed.GetValue(Yes) || Ask(question);
+    }
 
+    /// <summary>Whether the person at the terminal agrees.</summary>
+    public static bool Ask(string question)
+    {
         var width = Console.WindowWidth > RoomForAnswer ? Console.WindowWidth - RoomForAnswer : int.MaxValue;
         Console.Error.Write(string.Join('\n', WordWrap.Lines($"{Safe.Line(question)} [y/N]", width)) + " ");
         if (Console.ReadLine()?.Trim() is ['y' or 'Y', ..])

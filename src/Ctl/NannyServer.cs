@@ -21,7 +21,13 @@ internal sealed class NannyServer : IDisposable
     public NannyServer(Uri url, string? token)
     {
         Url = url;
-        http = new(new BearerToken(url, token, Credentials.OfThisPerson, new SocketsHttpHandler { ConnectCallback = Connect })) { BaseAddress = new(url.AbsoluteUri.TrimEnd('/') + '/'), Timeout = Timeout.InfiniteTimeSpan };
+        var sockets = ServerTrust.Handler(url);
+        sockets.ConnectCallback = Connect;
+        http = new(new BearerToken(url, token, Credentials.OfThisPerson, sockets))
+        {
+            BaseAddress = new(url.AbsoluteUri.TrimEnd('/') + '/'),
+            Timeout = Timeout.InfiniteTimeSpan,
+        };
     }
 
     /// <summary>Where it is.</summary>
@@ -68,7 +74,7 @@ internal sealed class NannyServer : IDisposable
         }
         catch (HttpRequestException failure)
         {
-            throw new CtlFailure($"{http.BaseAddress} does not answer: {failure.Message}", failure) { IsAway = true };
+            throw ServerTrust.Failure(http.BaseAddress!, failure);
         }
     }
 
@@ -222,7 +228,7 @@ internal sealed class NannyServer : IDisposable
         }
         catch (HttpRequestException failure)
         {
-            throw new CtlFailure($"{http.BaseAddress} does not answer: {failure.Message}", failure) { IsAway = true };
+            throw ServerTrust.Failure(http.BaseAddress!, failure);
         }
         catch (OperationCanceledException failure) when (!cancellation.IsCancellationRequested)
         {

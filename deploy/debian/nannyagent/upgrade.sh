@@ -10,7 +10,7 @@ sources=/etc/nannyagent/packages.list reported=/var/lib/nannyagent/reported
 
 fail() { echo "$1" >&2; exit 1; }
 
-# The next two functions are those of install.sh, which has to stand alone.
+# The next three functions are those of install.sh, which has to stand alone.
 
 # agent_proxy URL: prints the proxy through which the agent reaches that address, or DIRECT. apt reads these variables by other rules.
 agent_proxy() {
@@ -31,6 +31,13 @@ write_apt_conf() {
         printf '#clear Acquire::%s::%s;\n' "$scheme" Proxy "$scheme" Proxy-Auto-Detect "$scheme" ProxyAutoDetect
         printf 'Acquire::%s::Proxy "%s";\n' "$scheme" "$proxy"
     done | install -m 600 /dev/stdin "$work/apt.conf"
+    [ ! -e "$work/trusted.pem" ] || printf 'Acquire::https::CaInfo "%s";\n' "$work/trusted.pem" >>"$work/apt.conf"
+}
+
+# trust FILE: our own downloads then accept this authority beside the system's. The system's list itself is not changed.
+trust() {
+    cat "$1" >"$work/trusted.pem"
+    [ ! -e /etc/ssl/certs/ca-certificates.crt ] || { echo && cat /etc/ssl/certs/ca-certificates.crt; } >>"$work/trusted.pem"
 }
 
 apt_get() {
@@ -71,6 +78,7 @@ trap 'rm -rf "$work"' EXIT
 chmod 755 "$work"
 mkdir -p "$work/lists/partial" "$work/archives/partial"
 pack_installed
+[ ! -e /etc/nannyagent/authority.pem ] || trust /etc/nannyagent/authority.pem
 write_apt_conf "$(sed -nE 's|^deb .* (https?://[^ ]+) .*|\1|p' "$sources" | head -n 1)"
 apt_get update --error-on=any
 apt_get install --download-only "nannyagent=$new"

@@ -2,10 +2,10 @@
 # Runs one of the server's commands as the server's user, with the server's settings.
 set -eu
 case ${1:-} in
-    backup | restore | migrate | audit | rotate-script-keys | reset-password) ;;
+    backup | restore | migrate | audit | rotate-script-keys | reset-password | authority) ;;
     *)
         echo 'Usage, as root: nanny-api backup DIRECTORY | restore DIRECTORY | migrate | audit verify | rotate-script-keys'
-        echo '                nanny-api reset-password NAME [--remove-second-factor]'
+        echo '                nanny-api reset-password NAME [--remove-second-factor] | authority [--fingerprint]'
         [ "${1:-}" = --help ] || exit 2
         exit
         ;;

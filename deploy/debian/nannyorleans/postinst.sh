@@ -140,8 +140,10 @@ mkdir -p "$settings"
 if [ -n "$is_new" ] && [ ! -e "$settings/nannyorleans.env" ]; then
     install -m 600 /dev/stdin "$settings/nannyorleans.env" <<'END'
 # After a change: systemctl restart nanny-api
-NANNY_urls=http://*:8090
-# With a certificate, and NANNY_urls=https://*:8443:
+NANNY_urls=http://*:8090;https://*:8443
+# More names and addresses for the server's own certificate:
+#NANNY_Tls__Names=nanny.example.com
+# A certificate of your own:
 #NANNY_Tls__CertificateFile=/etc/nannyorleans/certificate.pem
 #NANNY_Tls__KeyFile=/etc/nannyorleans/key.pem
 END
@@ -177,6 +179,9 @@ if [ -d /run/systemd/system ]; then
     deb-systemd-invoke start nanny-backup.timer
     journalctl --sync || true
     journalctl --unit nanny-api --since "@$began" --output cat | grep -oE '(First administrator: |Now listening on: ).*' || true
+    if [ -n "$is_new" ] && authority=$(/usr/bin/nanny-api authority --fingerprint 2>/dev/null </dev/null); then
+        echo "Fingerprint of its certificate authority: $authority"
+    fi
 fi
 [ -z "$saved" ] || echo "The way back to the previous version is this backup, which stays for 30 days: $saved"
 [ -z "$taken" ] || echo "Took over the server that was installed by hand. /opt/nannyorleans/api and $by_hand can be removed."

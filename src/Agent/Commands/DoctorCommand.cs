@@ -98,7 +98,7 @@ internal static class DoctorCommand
         string? problems = null;
         foreach (var server in servers)
         {
-            if (await Unreachable(server, cancellationToken) is not { } problem)
+            if (await Unreachable(host, server, cancellationToken) is not { } problem)
             {
                 return null;
             }
@@ -109,9 +109,9 @@ internal static class DoctorCommand
         return ContactFile.LastConnection(host) is { } last ? $"{problems}; {last}" : problems;
     }
 
-    private static async Task<string?> Unreachable(Uri apiUrl, CancellationToken cancellationToken)
+    private static async Task<string?> Unreachable(Host host, Uri apiUrl, CancellationToken cancellationToken)
     {
-        using var http = ServerHttp.Create();
+        using var http = ServerHttp.Create(new ServerTrust(host));
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(TimeSpan.FromSeconds(10));
         try

@@ -68,7 +68,7 @@ internal static class RegisterCommand
             await terminal.Error.WriteLineAsync($"WARNING: {path} says api_url: {ServerUrl.Text(config.ApiUrls, ", ")}; run will refuse to work until it says the same as --api-url.");
         }
 
-        using var http = ServerHttp.Create();
+        using var http = ServerHttp.Create(new ServerTrust(host));
         var endpoint = new TokenEndpoint(new Servers([.. apiUrls], http, TimeProvider.System));
         var flow = new DeviceFlow(endpoint, apiUrls, host, TimeProvider.System, terminal.Output) { Options = options };
         try

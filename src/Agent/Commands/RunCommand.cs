@@ -126,7 +126,8 @@ internal static partial class RunCommand
     {
         var (host, clock) = (terminal.Host, TimeProvider.System);
         using var loggers = StandardErrorLog.Create(terminal.Error, clock);
-        using var http = ServerHttp.Create();
+        var trust = new ServerTrust(host);
+        using var http = ServerHttp.Create(trust);
         var servers = new Servers(ServerChoice.Order(credentials.AgentId.Value, config.ApiUrls), http, clock);
         credentials = Keep(credentials, config.ApiUrls, host, loggers.CreateLogger<HubSession>());
         using var tokens = new AgentTokens(new TokenEndpoint(servers), host, credentials, clock, loggers.CreateLogger<AgentTokens>());
@@ -196,6 +197,7 @@ internal static partial class RunCommand
         {
             Reported = () => UpgradeCommand.NoteReport(host),
             Watch = watch,
+            Trust = trust,
         };
 
         var logger = loggers.CreateLogger<HubSession>();

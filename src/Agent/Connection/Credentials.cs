@@ -36,9 +36,11 @@ internal sealed record Credentials(
 
     /// <summary>
     /// Whether they are for an installation with one of these servers: its list may change from one start of the agent to the next, but
-    /// not wholly, or a wrong configuration would show this host's tokens to strangers.
+    /// not wholly, or a wrong configuration would show this host's tokens to strangers. The step from plain HTTP to HTTPS on the same
+    /// machine is no such change.
     /// </summary>
-    public bool AreFor(IReadOnlyList<Uri> servers) => Known().Any(known => ServerUrl.IsAmong(known, servers));
+    public bool AreFor(IReadOnlyList<Uri> servers) =>
+        Known().Any(known => ServerUrl.IsAmong(known, servers) || servers.Any(server => IsEncryptedFormOf(server, known)));
 
     /// <summary>These, for an agent that works with such servers.</summary>
     public Credentials With(IReadOnlyList<Uri> servers) => this with
@@ -77,4 +79,7 @@ internal sealed record Credentials(
 
     /// <summary>Says nothing secret, so that a record in a log message gives nothing away.</summary>
     public override string ToString() => $"agent {AgentId} at {ServerUrl.Text(Known(), ", ")}";
+
+    private static bool IsEncryptedFormOf(Uri server, Uri known) =>
+        known.Scheme is "http" && server.Scheme is "https" && server.Host == known.Host && server.AbsolutePath == known.AbsolutePath;
 }

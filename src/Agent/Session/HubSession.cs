@@ -41,6 +41,9 @@ internal sealed partial class HubSession(
     /// <summary>Is told whether there is a server.</summary>
     public ServerWatch? Watch { get; init; }
 
+    /// <summary>Whose certificates count; null for those of the system's authorities.</summary>
+    public ServerTrust? Trust { get; init; }
+
     /// <summary>Runs until cancelled. No failure of the network or the server ends it.</summary>
     public async Task Run(CancellationToken stopping)
     {
@@ -159,6 +162,7 @@ internal sealed partial class HubSession(
         var socket = new ClientWebSocket { Options = { CollectHttpResponseDetails = true } };
         socket.Options.SetRequestHeader("Authorization", $"Bearer {token}");
         socket.Options.SetRequestHeader("User-Agent", ServerHttp.UserAgent);
+        socket.Options.RemoteCertificateValidationCallback = Trust is null ? null : Trust.Check;
         try
         {
             await socket.ConnectAsync(address, cancellationToken);
@@ -388,7 +392,8 @@ internal sealed partial class HubSession(
     private static bool IsRefusedOrLate(Exception e, CancellationToken cancellationToken) =>
         e is HubException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested);
 
-    private static string Reason(Exception e) => e.InnerException is { } inner ? $"{e.Message}: {inner.Message}" : e.Message;
+    private static string Reason(Exception e) =>
+        ServerTrust.Refusal(e) ?? (e.InnerException is { } inner ? $"{e.Message}: {inner.Message}" : e.Message);
 
     private const int MostAsked = 100; // any of them is a whole report of the latest state
     private const int LargeReport = 256 * 1024;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.AspNetCore.SignalR;
+using NannyOrleans.Api.Http;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Clusters;
@@ -39,6 +40,7 @@ internal sealed partial class AgentConnections(
             return null;
         }
 
+        var isPlain = context.GetHttpContext()?.Features.Get<ByPlainPort>() is not null;
         var session = new Session(hub, context);
         var reference = grains.CreateObjectReference<IAgentSession>(session);
         try
@@ -48,7 +50,7 @@ internal sealed partial class AgentConnections(
             if (!outcome.IsRefused)
             {
                 var now = Clock.GetTimestamp();
-                open[context.ConnectionId] = new(node, outcome.Value, session, reference) { RenewedAt = now, AskedAt = now };
+                open[context.ConnectionId] = new(node, outcome.Value, session, reference, isPlain) { RenewedAt = now, AskedAt = now };
             }
 
             return outcome.Refusal;
@@ -71,6 +73,11 @@ internal sealed partial class AgentConnections(
             await grains.GetGrain<INodeGrain>(connection.Node.ToString()).Detach(connection.Ticket);
         }
     }
+
+    /// <summary>For each node that is connected to this process, whether its agent has come by the plain port from outside.</summary>
+    public Dictionary<NodeKey, bool> UseOfPlainPort() => open.Values
+        .GroupBy(connection => connection.Node)
+        .ToDictionary(node => node.Key, node => node.Any(connection => connection.IsPlain));
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
@@ -131,7 +138,7 @@ internal sealed partial class AgentConnections(
         }
     }
 
-    private sealed record Connection(NodeKey Node, SessionTicket Ticket, Session Session, IAgentSession Reference)
+    private sealed record Connection(NodeKey Node, SessionTicket Ticket, Session Session, IAgentSession Reference, bool IsPlain)
     {
         public long RenewedAt { get; set; }
 

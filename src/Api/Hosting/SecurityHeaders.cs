@@ -60,7 +60,8 @@ internal static class SecurityHeaders
         }
 
         // By then a proxy that is trusted has said what people use. Over HTTP it would be ignored, and is nobody's to promise.
-        if (http.Request.IsHttps)
+        // With the own certificate it would take the plain port from a browser, and the way past the warning after a new installation.
+        if (http.Request.IsHttps && http.Features.Get<Http.WithOwnCertificate>() is null)
         {
             headers.TryAdd("Strict-Transport-Security", "max-age=31536000");
         }

@@ -48,6 +48,10 @@ internal static class Problems
     /// <summary>An agent that was revoked or replaced since its token was given out: 403.</summary>
     public static ProblemDetails NotRegistered() => Of(StatusCodes.Status403Forbidden, "forbidden", "This agent is not registered for its host any more.");
 
+    /// <summary>A request without encryption, after an administrator has closed that port: 403.</summary>
+    public static ProblemDetails PlainPortClosed(Uri? secure) => Of(
+        StatusCodes.Status403Forbidden, "plain-port-closed", $"This port is closed. Use {secure?.AbsoluteUri ?? "HTTPS"} instead.");
+
     /// <summary>Who started a campaign does not approve its reboots, where duties are separated: 403.</summary>
     public static ProblemDetails OwnCampaign() => Of(
         StatusCodes.Status403Forbidden, "own-campaign", "On this server, the person who started a rolling update can't approve its restarts. Somebody else must approve them.");

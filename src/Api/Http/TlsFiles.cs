@@ -1,16 +1,14 @@
 using System.Net.Security;
-using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Microsoft.AspNetCore.Server.Kestrel.Https;
 using NannyOrleans.Silo;
 using NannyOrleans.Silo.Settings;
 
 namespace NannyOrleans.Api.Http;
 
 /// <summary>
-/// The server's own certificate, for where no proxy in front ends TLS: PEM files as certbot and all others write them. They are read again when they have
-/// changed, so that a renewal needs no restart; one that can't be used is said once, and the one before stays.
+/// The administrator's certificate, for where no proxy in front ends TLS: PEM files as certbot and all others write them. They are read
+/// again when they have changed, so that a renewal needs no restart; one that can't be used is said once, and the one before stays.
 /// </summary>
 internal sealed partial class TlsFiles
 {
@@ -57,33 +55,19 @@ internal sealed partial class TlsFiles
         };
     }
 
-    /// <summary>Checks that addresses and certificate go together.</summary>
-    /// <exception cref="CannotStartException">They don't.</exception>
-    public static void Check(TlsFiles? files, string addresses, bool kestrelHasOne)
+    /// <summary>Whether one of the addresses is for HTTPS.</summary>
+    public static bool HasHttps(string addresses) =>
+        addresses.Split(';').Any(address => address.Trim().StartsWith("https://", StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Checks that an address uses the certificate.</summary>
+    /// <exception cref="CannotStartException">None does.</exception>
+    public static void Check(TlsFiles? files, string addresses)
     {
-        var hasHttps = addresses.Split(';').Any(address => address.Trim().StartsWith("https://", StringComparison.OrdinalIgnoreCase));
-        if (files is not null && !hasHttps)
+        if (files is not null && !HasHttps(addresses))
         {
             throw new CannotStartException(
                 $"{CertificateVariable} is there, but none of the addresses ({addresses}) begins with https://. Add one to NANNY_urls.");
         }
-
-        if (hasHttps && files is null && !kestrelHasOne)
-        {
-            throw new CannotStartException(
-                $"An address ({addresses}) begins with https://: {CertificateVariable} and {KeyVariable} are needed.");
-        }
-    }
-
-    /// <summary>Has every HTTPS address use them, with TLS 1.2 at the least.</summary>
-    public void Configure(HttpsConnectionAdapterOptions https, ILogger<TlsFiles> logger)
-    {
-        https.SslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13;
-        https.HandshakeTimeout = TimeSpan.FromSeconds(10);
-        https.ServerCertificateSelector = (_, _) => Current(logger).TargetCertificate;
-
-        // With those that lead to its root, which a selector can't say.
-        https.OnAuthenticate = (_, ssl) => (ssl.ServerCertificateSelectionCallback, ssl.ServerCertificateContext) = (null, Current(logger));
     }
 
     /// <summary>The one to show now.</summary>

@@ -34,6 +34,9 @@ public sealed record ServerView(
     /// <summary>The fingerprint of the key that signed the packages below <c>/packages</c>; null when there are none.</summary>
     public string? ReleaseKey { get; init; }
 
+    /// <summary>The fingerprint of the server's own certificate authority at <c>/authority.pem</c>; null when it has none.</summary>
+    public string? Authority { get; init; }
+
     /// <summary>Whether this process has an address to call while it is healthy. The address is never shown.</summary>
     public bool Heartbeat { get; init; }
 

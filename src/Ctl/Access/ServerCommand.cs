@@ -25,8 +25,54 @@ internal static class ServerCommand
 
             return null;
         });
+        command.Subcommands.Add(InstallLine());
+        command.Subcommands.Add(ClosePlainPort());
+        command.Subcommands.Add(OpenPlainPort());
         return NamedThings.With(command, Listing.Option);
     }
+
+    private static Command InstallLine()
+    {
+        var wget = new Option<bool>("--wget") { Description = "For a host without curl." };
+        var command = NamedThings.Plain("install-line", "Print the command that connects a host.", async call =>
+        {
+            var view = (await call.Get<InstallLineView>("api/server/install-line")).Value;
+            if (view.Warning is { } warning)
+            {
+                await Console.Error.WriteLineAsync(Safe.Line(warning));
+            }
+
+            var text = call.Parsed.GetValue(wget) ? view.WgetLine ?? view.Line : view.Line;
+            Console.WriteLine(string.Join('\n', text.Split('\n').Select(Safe.Line)));
+            return null;
+        });
+        return NamedThings.With(command, wget);
+    }
+
+    private static Command ClosePlainPort()
+    {
+        var force = new Option<bool>("--force") { Description = "Close it although agents use it, or are not connected." };
+        var command = NamedThings.Plain("close-plain-port", "Make other machines use HTTPS.", async call =>
+        {
+            try
+            {
+                var request = new ClosePlainPortRequest { Force = call.Parsed.GetValue(force) };
+                await call.Post<PlainPortView>("api/server/plain-port/close", Body.Of(request));
+            }
+            catch (CtlFailure refused) when (refused.Code is ClosePlainPortRequest.AgentsInTheWay)
+            {
+                throw new CtlFailure($"{refused.Message}\nThe port stays open. To close it anyway, add --force.", refused);
+            }
+
+            return "The plain port is closed. To open it again: nannyctl server open-plain-port";
+        });
+        return NamedThings.With(command, force);
+    }
+
+    private static Command OpenPlainPort() => NamedThings.Plain(
+        "open-plain-port",
+        "Let other machines use the server without encryption again.",
+        call => call.Do(HttpMethod.Post, "api/server/plain-port/open", "The plain port is not closed any more."));
 
     private sealed record Setting(string Name, string? Value);
 }

@@ -73,6 +73,19 @@ internal sealed class Credentials(string directory)
         return after;
     }
 
+    /// <summary>The authority that was accepted for a server, in PEM; null when there is none.</summary>
+    public string? AuthorityOf(Uri server) => Read().Authorities?.GetValueOrDefault(server.AbsoluteUri);
+
+    /// <summary>Remembers an authority for one server, in place of the one before.</summary>
+    public Task Trust(Uri server, string authority, CancellationToken cancellation) => Edit(all =>
+    {
+        var authorities = new Dictionary<string, string>(all.Authorities ?? new Dictionary<string, string>())
+        {
+            [server.AbsoluteUri] = authority,
+        };
+        return Task.FromResult(all with { Authorities = authorities });
+    }, cancellation);
+
     /// <summary>Makes a server the one that is asked where none is named.</summary>
     public Task Use(Uri server, CancellationToken cancellation) =>
         Edit(all => Task.FromResult(all with { Last = server.AbsoluteUri }), cancellation);
@@ -152,5 +165,8 @@ internal sealed class Credentials(string directory)
     }
 
     private sealed record Logins(
-        string? Last, IReadOnlyDictionary<string, Login> Servers, IReadOnlyDictionary<string, string>? Contexts = null);
+        string? Last,
+        IReadOnlyDictionary<string, Login> Servers,
+        IReadOnlyDictionary<string, string>? Contexts = null,
+        IReadOnlyDictionary<string, string>? Authorities = null);
 }

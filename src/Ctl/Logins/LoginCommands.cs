@@ -12,9 +12,13 @@ internal static class LoginCommands
 
     private static Command SignIn()
     {
-        var command = new Command("login", "Sign in with your browser: open the address that is shown and confirm the code.");
+        var command = new Command("login", "Sign in with your browser: open the address that is shown and confirm the code.")
+        {
+            ServerTrust.Option,
+        };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
+            await ServerTrust.Settle(server.Url, parsed.GetValue(ServerTrust.Option), cancellation);
             using var tokens = new TokenServer(server.Url);
             var login = await tokens.LetApprove(Show, cancellation);
             if (await Credentials.OfThisPerson.Change(server.Url, _ => Task.FromResult<Login?>(login), cancellation) is null)

@@ -10,7 +10,11 @@ internal sealed class TokenServer(Uri url) : IDisposable
     private const string Client = "nanny-cli";
     private static readonly TimeSpan UsualPause = TimeSpan.FromSeconds(5); // RFC 8628, section 3.2
 
-    private readonly HttpClient http = new() { BaseAddress = new(url.AbsoluteUri.TrimEnd('/') + '/'), Timeout = TimeSpan.FromSeconds(30) };
+    private readonly HttpClient http = new(ServerTrust.Handler(url))
+    {
+        BaseAddress = new(url.AbsoluteUri.TrimEnd('/') + '/'),
+        Timeout = TimeSpan.FromSeconds(30),
+    };
 
     /// <summary>Asks for a code, has a person shown it, and waits until he has decided.</summary>
     /// <param name="show">Shows the address, the code, and the address with the code in it.</param>
@@ -97,7 +101,7 @@ internal sealed class TokenServer(Uri url) : IDisposable
         }
         catch (Exception failure) when (failure is HttpRequestException || (failure is OperationCanceledException && !cancellation.IsCancellationRequested))
         {
-            throw new CtlFailure($"{url} does not answer: {failure.Message}", failure);
+            throw new CtlFailure(ServerTrust.Failure(url, failure).Message, failure);
         }
         catch (JsonException failure)
         {

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Silo.Audit;
+using NannyOrleans.Silo.Signing;
 
 namespace NannyOrleans.Silo.Backups;
 
@@ -36,6 +37,9 @@ internal sealed record BackupContents(
 
     /// <summary>The keys of an installation. Whoever has them can give out tokens and sign scripts.</summary>
     public static IReadOnlyList<string> Keys { get; } = ["token-signing.pem", "token-encryption.key", "script-catalogue.pem", "script-custom.pem", "silo-tls.pem", AuditKey.File];
+
+    /// <summary>What only a server with HTTPS has. Without its authority, a restored server would be a stranger to its hosts.</summary>
+    public static IReadOnlyList<string> Optional { get; } = [HttpsFiles.Authority, HttpsFiles.PlainPortClosed];
 
     /// <summary>The feature level of the program that made it.</summary>
     public int Level { get; init; } = FeatureLevel.Unnamed;
@@ -81,7 +85,7 @@ internal sealed record BackupContents(
                 $"{directory} is a backup of a server on {madeOn}, but this server is on {store} (see Silo:Postgres).");
         }
 
-        foreach (var file in Expected(store))
+        foreach (var file in Expected(store).Union(contents.SmallFiles()))
         {
             var copy = Path.Combine(directory, file);
             if (!contents.Files.TryGetValue(file, out var sum) || !File.Exists(copy))
@@ -97,6 +101,9 @@ internal sealed record BackupContents(
 
         return contents;
     }
+
+    /// <summary>The keys, and what this backup has of <see cref="Optional"/>.</summary>
+    public IReadOnlyList<string> SmallFiles() => [.. Keys, .. Optional.Where(Files.ContainsKey)];
 
     private static IEnumerable<string> Expected(string store) => store is Postgres ? [Dump, .. Keys] : [.. Databases, .. Keys];
 

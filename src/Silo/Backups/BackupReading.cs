@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Silo.Signing;
 using NannyOrleans.Silo.Storage;
 
 namespace NannyOrleans.Silo.Backups;
@@ -14,19 +15,22 @@ internal static class BackupReading
         var contents = BackupContents.Read(directory, BackupContents.StoreOf(options));
         options.MakeDataDirectory();
         var restored = new RestoredBackup(contents.MadeAt, TimeProvider.System.GetUtcNow());
-        var where = options.OnPostgres ? await IntoPostgres(options, directory, restored) : IntoSqlite(options, directory, restored);
+        var keys = contents.SmallFiles();
+        var where = options.OnPostgres
+            ? await IntoPostgres(options, directory, keys, restored)
+            : IntoSqlite(options, directory, keys, restored);
         return $"The backup of {contents.MadeAt:u} is in {where}. Start the servers now. All schedules are paused. "
             + "When the hosts have connected, check the held packages and settings. Then run: nannyctl schedule resume";
     }
 
-    private static string IntoSqlite(SiloOptions options, string directory, RestoredBackup restored)
+    private static string IntoSqlite(SiloOptions options, string directory, IReadOnlyList<string> keys, RestoredBackup restored)
     {
         using var only = new DataDirectoryLock(options, restoring: true);
         var begun = options.PathOf(DataDirectoryLock.Restoring);
-        string[] files = [.. BackupContents.Keys, .. BackupContents.Databases];
+        string[] files = [.. keys, .. BackupContents.Databases];
         if (!File.Exists(begun)) // or what is there comes from a restore that was cut off, and is written once more
         {
-            if (files.FirstOrDefault(file => File.Exists(options.PathOf(file))) is { } there)
+            if (files.Except([HttpsFiles.PlainPortClosed]).FirstOrDefault(file => File.Exists(options.PathOf(file))) is { } there)
             {
                 throw new CannotStartException($"{options.PathOf(there)} is there already. Stop the server and move its data away first.");
             }
@@ -46,9 +50,10 @@ internal static class BackupReading
         return Path.GetFullPath(options.DataDirectory);
     }
 
-    private static async Task<string> IntoPostgres(SiloOptions options, string directory, RestoredBackup restored)
+    private static async Task<string> IntoPostgres(
+        SiloOptions options, string directory, IReadOnlyList<string> keys, RestoredBackup restored)
     {
-        foreach (var key in BackupContents.Keys)
+        foreach (var key in keys)
         {
             var (saved, path) = (Path.Combine(directory, key), options.PathOf(key));
             if (!File.Exists(path))
@@ -63,7 +68,7 @@ internal static class BackupReading
         }
 
         // All of it or nothing; keys that are there without it do no harm, and the same ones are no hindrance when this is done again.
-        foreach (var key in BackupContents.Keys.Where(key => !File.Exists(options.PathOf(key))))
+        foreach (var key in keys.Where(key => !File.Exists(options.PathOf(key))))
         {
             BackupFiles.Copy(Path.Combine(directory, key), options.PathOf(key));
         }

@@ -28,7 +28,7 @@ internal static class BackupWriting
         {
             BackupRoom.Check(options, unfinished);
             var now = TimeProvider.System.GetUtcNow();
-            foreach (var key in BackupContents.Keys)
+            foreach (var key in BackupContents.Keys.Concat(BackupContents.Optional.Where(file => File.Exists(options.PathOf(file)))))
             {
                 BackupFiles.Copy(options.PathOf(key), Path.Combine(unfinished, key));
             }

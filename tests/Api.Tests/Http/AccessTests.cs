@@ -173,6 +173,10 @@ public sealed class AccessTests(SharedServer shared)
         ["DELETE /api/scripts/{id}"] = "administer everywhere",
         ["POST /api/scripts/{id}/validate"] = "view",
         ["GET /api/server"] = "view",
+        ["GET /api/server/install-line"] = "view",
+        ["GET /api/server/plain-port"] = "view",
+        ["POST /api/server/plain-port/close"] = "administer everywhere",
+        ["POST /api/server/plain-port/open"] = "administer everywhere",
         ["GET /api/audit"] = "administer everywhere",
         ["GET /api/audit/export"] = "administer everywhere",
         ["GET /api/people"] = "administer everywhere",
@@ -197,6 +201,7 @@ public sealed class AccessTests(SharedServer shared)
 
     // Not in the document: OAuth's own, a page, SignalR, the document itself.
     private static readonly string[] HiddenForEverybody = ["GET /install.sh", "GET /calendar.ics", "GET /packages/InRelease",
+        "GET /authority.pem",
         "GET /device", "POST /device", "GET /device/done", "POST /connect/device", "POST /connect/token", "POST /connect/revoke",
         "GET /connect/authorize", "POST /connect/authorize", "GET /signin/done", "GET /signin", "POST /signin", "POST /signout"];
 

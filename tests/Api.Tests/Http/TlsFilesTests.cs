@@ -46,15 +46,14 @@ public sealed class TlsFilesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("http://*:8090", false, false, null)]
-    [InlineData("https://*:8443", true, false, null)]
-    [InlineData("http://127.0.0.1:8090; HTTPS://*:8443", true, false, null)]
-    [InlineData("https://*:8443", false, true, null)] // Kestrel's own settings name one
-    [InlineData("http://*:8090", true, false, "none of the addresses")] // a person who believes that it is protected
-    [InlineData("http://*:8090;https://*:8443", false, false, "are needed")]
-    public void A_certificate_and_an_address_that_uses_it_come_together(string addresses, bool hasFiles, bool kestrelHasOne, string? said)
+    [InlineData("http://*:8090", false, null)]
+    [InlineData("https://*:8443", true, null)]
+    [InlineData("http://127.0.0.1:8090; HTTPS://*:8443", true, null)]
+    [InlineData("http://*:8090", true, "none of the addresses")] // a person who believes that it is protected
+    [InlineData("http://*:8090;https://*:8443", false, null)] // the own authority makes one
+    public void A_certificate_needs_an_address_that_uses_it(string addresses, bool hasFiles, string? said)
     {
-        var failure = Record.Exception(() => TlsFiles.Check(hasFiles ? Read("certificate.pem", "key.pem") : null, addresses, kestrelHasOne));
+        var failure = Record.Exception(() => TlsFiles.Check(hasFiles ? Read("certificate.pem", "key.pem") : null, addresses));
         Assert.True(failure is null == said is null, failure?.Message);
         Assert.Contains(said ?? "", failure is null ? "" : Assert.IsType<CannotStartException>(failure).Message, StringComparison.Ordinal);
     }

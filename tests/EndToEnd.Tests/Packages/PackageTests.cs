@@ -15,6 +15,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
     private static readonly int Containers = int.Parse(Environment.GetEnvironmentVariable("NANNY_PACKAGE_CONTAINERS") ?? "1");
 
     private readonly string url = $"http://127.0.0.1:{Port.Free()}";
+    private readonly string secure = $"https://127.0.0.1:{Port.Free()}";
     private SystemdMachine machine = null!;
     private string token = string.Empty;
 
@@ -23,10 +24,11 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
     {
         Cluster.NeedContainers();
         await using var booted = machine = await SystemdMachine.Boot(null, [releases.Shared, .. InnerLab.Shared]);
-        await Prepare();
+        await Prepare($"{url};{secure}");
         await MakeItAHost();
         await The_lines_of_the_readme_lead_to_pending_updates();
         await Further_members_need_no_approval();
+        await The_host_moves_to_https_and_keeps_its_registration();
         await The_server_is_upgraded_while_a_container_is_patched();
 
         await machine.Succeed("nannyctl host upgrade pve9 --yes");
@@ -156,6 +158,22 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
             """));
     }
 
+    // All that follows goes over HTTPS, also the agent's upgrade.
+    private async Task The_host_moves_to_https_and_keeps_its_registration()
+    {
+        var lines = await Ask("/api/server/install-line");
+        var line = (string)lines["line"]!;
+        var authority = (await machine.Succeed("nanny-api authority --fingerprint")).Trim();
+        Assert.Contains("Nothing was installed", await machine.Try(line.Replace(authority, new string('0', 64))));
+        await machine.Succeed("test ! -e /etc/nannyagent/authority.pem");
+
+        var byWget = $"mv /usr/bin/curl /root/ && {lines["wget_line"]} && mv /root/curl /usr/bin/";
+        Assert.Matches($"(?s)authority: {authority}.*Already registered.*the server answers", await machine.Succeed(byWget));
+        Assert.Contains("Already registered", await machine.Succeed(line));
+        await Until("journalctl -u nannyagent", $"Connected to {secure}");
+        await machine.Succeed($"grep {secure} /etc/nannyagent/packages.list && ! curl -s {secure}/healthz");
+    }
+
     private async Task The_server_is_upgraded_while_a_container_is_patched()
     {
         var slow = new SlowPackage(Guest, command => machine.Inside(Guest, command));
@@ -234,9 +252,9 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
     }
 
     // The network is this machine's, so the ports are free ones. The memory is what the unit takes of a container with 256 MiB.
-    private async Task Prepare()
+    private async Task Prepare(string? addresses = null)
     {
-        await machine.Write("/etc/nannyorleans/api.env", $"NANNY_urls={url}\nNANNY_Silo__Port=0\n");
+        await machine.Write("/etc/nannyorleans/api.env", $"NANNY_urls={addresses ?? url}\nNANNY_Silo__Port=0\n");
         await machine.Write("/etc/systemd/system/nanny-api.service.d/small.conf", "[Service]\nMemoryMax=230M\n");
         var deadProxy = $"http://127.0.0.1:{Port.Free()}";
         await machine.Write("/etc/apt/apt.conf.d/76pveproxy", $"Acquire::http::Proxy \"{deadProxy}\";\n");

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using NannyOrleans.Silo.Backups;
+using NannyOrleans.Silo.Signing;
 using NannyOrleans.Tests.Postgres;
 
 namespace NannyOrleans.Silo.Tests.Backups;
@@ -176,6 +177,23 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
 
         await end.CancelAsync();
         await writer.Within("the writer's end");
+    }
+
+    [Fact]
+    public async Task The_authority_and_a_closed_plain_port_are_restored_and_checked_like_the_keys()
+    {
+        File.WriteAllText(data.PathOf(HttpsFiles.Authority), "what hosts have pinned");
+        File.WriteAllText(data.PathOf(HttpsFiles.PlainPortClosed), "closed");
+        Save();
+
+        await BackupReading.Restore(Fresh.Options, Saved);
+        Assert.Equal("what hosts have pinned", File.ReadAllText(Fresh.PathOf(HttpsFiles.Authority)));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Fresh.PathOf(HttpsFiles.Authority)));
+        Assert.True(File.Exists(Fresh.PathOf(HttpsFiles.PlainPortClosed)));
+
+        File.Delete(Path.Combine(Saved, HttpsFiles.Authority));
+        var refusal = Assert.Throws<CannotStartException>(() => BackupContents.Read(Saved, BackupContents.Sqlite));
+        Assert.Contains($"{HttpsFiles.Authority} is missing", refusal.Message, StringComparison.Ordinal);
     }
 
     /// <summary>A backup of databases with a row in them, and of keys that are none.</summary>

@@ -74,6 +74,7 @@ public sealed class StartTests : IDisposable
         [
             "NANNY_Tls__CertificateFile", "NANNY_Tls__KeyFile", "NANNY_Api__TrustedProxies", "NANNY_Packages__Directory",
             "NANNY_Reports__Organisation", "NANNY_Oidc__Authority", "NANNY_Oidc__Roles__night", "NANNY_Oidc__ClientSecret",
+            "NANNY_Tls__Names",
         ];
     }
 
