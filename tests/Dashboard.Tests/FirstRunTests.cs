@@ -3,24 +3,28 @@ using NannyOrleans.Api.Tests.Alerts;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Browsing;
 using NannyOrleans.Dashboard.Tests.Pictures;
+using NannyOrleans.Protocol.Inventories;
 using static Microsoft.Playwright.Assertions;
 
 namespace NannyOrleans.Dashboard.Tests;
 
 /// <summary>The first hour: an empty server, its first host, and the checklist.</summary>
-public sealed class FirstRunTests(Installation installation)
+public sealed class FirstRunTests
 {
     [Fact]
     public async Task From_the_first_host_to_snapshots_Sundays_and_mail_in_ten_clicks()
     {
-        Installation.Need();
+        Assert.SkipUnless(File.Exists(Chromium.Path), "A browser needs the Debian package chromium-headless-shell.");
+        var limit = (float)Waiting.Limit.TotalMilliseconds;
+        SetDefaultExpectTimeout(limit);
         using var directory = new DataDirectory();
         await using var world = await Receivers.Start();
         await using var server =
             await ServerProcess.Start(directory.PathOf("data"), Person.Password, more: ("SSL_CERT_FILE", world.Certificate));
         var admin = await new Caller(server.Url).SignIn("admin", Person.Password);
         await using var fleet = new StagedFleet(admin, server.Url);
-        await using var tab = await installation.Open(Look.Phone, server.Url);
+        await using var chromium = await Chromium.Start();
+        await using var tab = await Tab.Open(chromium.Browser, server.Url, Look.Phone, limit);
         var page = tab.Page;
         await Chromium.SignIn(page.Context, server.Url, "admin", Person.Password);
         await tab.Visit("/");
@@ -31,11 +35,20 @@ public sealed class FirstRunTests(Installation installation)
         Assert.False(await tab.IsTooWide(), "It is wider than the phone.");
 
         var onDir = new StagedGuest("pihole") { Differs = guest => guest with { NoSnapshot = "rootfs is on a storage of type dir" } };
-        await fleet.AddCluster("home", new StagedHost("pve1", new("caddy"), new("gitea"), onDir));
-        await Expect(list).ToContainTextAsync("2 guests can have a snapshot. 1 needs a backup instead.");
+        var gitea = new StagedGuest("gitea") { Sources = ["application"] };
+        var vm = new StagedGuest("db") { Differs = guest => guest with { Type = GuestType.Qemu, OsType = "l26", QemuAgent = true } };
+        await fleet.AddCluster("home", new StagedHost("pve1", new("caddy"), gitea, onDir, vm));
+        await Expect(list).ToContainTextAsync("2 guests get a snapshot, and a bad update is undone. 1 guest gets only a backup");
+        await Expect(list).ToContainTextAsync("1 VM, 1 helper script. Update these too?");
+        await Expect(list).ToContainTextAsync("nannyagent set update_commands true");
+        await DashboardPageTests.Inspect(tab, "checklist-question", Look.Light, Look.Phone);
+        await tab.Become(Look.Phone);
         await page.EvaluateAsync("() => { window.clicks = 0; document.addEventListener('click', () => window.clicks++, true); }");
-        await Click("Turn on");
         await Click("Set up");
+        await Expect(list).ToContainTextAsync("Hosts wait for your approval each time.");
+        await Click("Update these too");
+        await Expect(list).ToContainTextAsync("They are allowed, and are updated with the packages.");
+        await fleet.AllowCommands("pve1");
         await Click("Use mail");
         await Type("To", "me@example.org");
         await Type("SMTP server", $"localhost:{world.MailPort}");
@@ -63,14 +76,14 @@ public sealed class FirstRunTests(Installation installation)
         // The list stays until advisories have a yes or a no. The addresses of a test's server are empty.
         await tab.Visit("/");
         await Expect(list.GetByRole(AriaRole.Button, new() { Name = "Leave off" })).ToBeVisibleAsync();
-        await Click("Download daily");
+        await Click("Download advisories");
         await Expect(list).ToContainTextAsync("5 of 5 done");
         Assert.True((await admin.Get("/api/advisories")).Json.GetProperty("download").GetBoolean());
 
         Assert.Equal(204, (await admin.Send("DELETE", "/api/advisories/feeds")).Status);
         await tab.Visit("/");
-        await Expect(page.GetByText("All 4 machines are fine")).ToBeVisibleAsync();
-        await Expect(page.GetByText("Vulnerabilities are not checked on 4 machines: advisories are off.")).ToBeVisibleAsync();
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "State of the fleet" })).ToBeVisibleAsync();
+        await Expect(page.GetByText("Vulnerabilities are not checked on 5 machines: advisories are off.")).ToBeVisibleAsync();
         Assert.Empty(tab.Complaints);
 
         Task Click(string name) => list.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
@@ -50,7 +51,8 @@ internal static class PreviewEndpoints
     }
 
     internal static async Task<Results<Ok<SchedulePreview>, ValidationProblem, ProblemHttpResult>> PreviewSchedule(
-        JsonBody<ScheduleSpec> body, Requester who, IGrainFactory grains, Previews previews, UpdateSources sources, TimeProvider clock)
+        JsonBody<ScheduleSpec> body, [Description(ScheduleEndpoints.Protects)] string? protect, Requester who, IGrainFactory grains,
+        Previews previews, UpdateSources sources, TimeProvider clock)
     {
         var book = await grains.Book().Get();
         var spec = body.Value;
@@ -61,6 +63,7 @@ internal static class PreviewEndpoints
         }
 
         var errors = new Dictionary<string, string[]>();
+        var protects = ScheduleEndpoints.ReadProtect(protect, errors);
         var rules = await grains.ReadGroups();
         var schedule = await (spec with { Name = before?.Name ?? "new" }).Read(errors, before, book, rules, who, grains, sources, clock);
         if (errors.Count > 0)
@@ -75,7 +78,7 @@ internal static class PreviewEndpoints
 
         // A freeze that names a schedule is not for a new one.
         var draft = schedule with { Name = before?.Name ?? string.Empty };
-        return TypedResults.Ok(await previews.OfDraft(draft, who.Rights, book));
+        return TypedResults.Ok(await previews.OfDraft(draft, who.Rights, book, protects));
     }
 
     private static string[] MostUsed(IEnumerable<string> texts) =>

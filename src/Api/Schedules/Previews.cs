@@ -57,13 +57,14 @@ internal sealed class Previews(
     public async Task<IReadOnlyList<FleetMember>> Fleet(ScheduleBook book) => (await Current(book, needsWholeFleet: true)).Fleet;
 
     /// <summary>Looks ahead for a schedule that is not saved, as if it were saved now, switched on and not paused.</summary>
-    public async Task<SchedulePreview> OfDraft(Schedule draft, Rights rights, ScheduleBook book)
+    public async Task<SchedulePreview> OfDraft(Schedule draft, Rights rights, ScheduleBook book, bool turnsProtectionOn)
     {
         const int RunsShown = 3;
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
         var fleet = await FleetOf(draft, groups.Rules, book);
         var durations = await grains.GetGrain<IDurationsGrain>(0).Of(draft.Action);
-        var selection = SelectionOf(draft, fleet, groups.Protections, durations);
+        var scopes = turnsProtectionOn ? ProtectionScopes.TurnedOn(groups.Protections) : groups.Protections;
+        var selection = SelectionOf(draft, fleet, scopes, durations);
         var context = new ScheduleContext(book with { PausedBy = null }, draft with { Enabled = true }, rights, clock.GetUtcNow());
         var runs = new Preview(context, selection.Targets, groups.Rules, perHost).NextRuns(RunsShown).ToArray();
 
@@ -72,7 +73,7 @@ internal sealed class Previews(
         var members = fleet.DistinctBy(member => member.Target.Id).ToDictionary(member => member.Target.Id);
         var machines = unfrozen.TargetsOf(unfrozen.Next ?? new Period(context.Now, context.Now + draft.Length))
             .GroupBy(target => target.Id)
-            .Select(tasks => MachineOutlook.Of([.. tasks], members[tasks.Key], draft, groups.Protections));
+            .Select(tasks => MachineOutlook.Of([.. tasks], members[tasks.Key], draft, scopes));
         return new(MatchingMachines.Of([.. machines]), runs) { Understood = UnderstoodTimes.Of(draft, context.Now) };
     }
 
@@ -89,7 +90,12 @@ internal sealed class Previews(
         var selection = selected.BySchedule[schedule.Id];
         if (SeesWhole(rights, schedule))
         {
-            return new Preview(context, selection.Targets, selected.Rules, perHost) { Gaps = selection.Gaps };
+            return new Preview(context, selection.Targets, selected.Rules, perHost)
+            {
+                Gaps = selection.Gaps,
+                WaysBack = selection.WaysBack,
+                LeftOut = selection.LeftOut,
+            };
         }
 
         var sight = rights.Sight;
@@ -188,10 +194,19 @@ internal sealed class Previews(
 
         var protection = new RunProtection(schedule, fleet, scopes);
         var targets = protection.Skip(RunTargets.Of(schedule, chosen.Value, fleet, durations));
-        return new(targets, protection.Gaps(targets), ScheduleSight.Reached(schedule, targets, chosen.Value, fleet, durations));
+        return new(targets, protection.Gaps(targets), ScheduleSight.Reached(schedule, targets, chosen.Value, fleet, durations))
+        {
+            WaysBack = protection.WaysBackOf(targets),
+            LeftOut = FoundSources.LeftOutBy(schedule, fleet),
+        };
     }
 
-    private sealed record Selection(RunTarget[] Targets, ProtectionGap[] Gaps, HashSet<ClusterId> Reached);
+    private sealed record Selection(RunTarget[] Targets, ProtectionGap[] Gaps, HashSet<ClusterId> Reached)
+    {
+        public WaysBack? WaysBack { get; init; }
+
+        public string[] LeftOut { get; init; } = [];
+    }
 
     private sealed record Selections(
         long Revision, DateTimeOffset Until, GroupRules Rules, IReadOnlyList<FleetMember> Fleet, Dictionary<JobId, Selection> BySchedule)

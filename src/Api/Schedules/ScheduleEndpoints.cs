@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Http;
@@ -46,8 +45,8 @@ internal static class ScheduleEndpoints
         schedules.MapGet("/{name}/targets", ListTargets).Needs(Powers.View).WithName("ListScheduleTargets")
             .WithSummary("List the machines of a schedule's next window, with the reason for each that would be skipped.");
         routes.MapPreviews();
-        routes.MapPost("/api/presets/homelab", AddPreset).WithTags("Schedules").Needs(Powers.Operate).WithName("AddHomelabPreset")
-            .WithSummary("Create a homelab's schedules: guests on Sunday, hosts on the first Saturday with approval.");
+        routes.MapPresets();
+        routes.MapCoverage();
     }
 
     internal static async Task<Ok<ScheduleView[]>> List(Requester who, IGrainFactory grains, Previews previews)
@@ -58,10 +57,11 @@ internal static class ScheduleEndpoints
     }
 
     internal static async Task<Results<Created<ScheduleView>, ValidationProblem, ProblemHttpResult>> Add(
-        JsonBody<ScheduleSpec> body, Requester who, IGrainFactory grains, Previews previews, UpdateSources sources,
-        TimeProvider clock, AnswerNotice notice)
+        JsonBody<ScheduleSpec> body, [Description(Protects)] string? protect, Requester who, HttpContext http, IGrainFactory grains,
+        Previews previews, UpdateSources sources, TimeProvider clock, AnswerNotice notice)
     {
         var errors = new Dictionary<string, string[]>();
+        var protects = ReadProtect(protect, errors);
         var book = await grains.Book().Get();
         var schedule = await body.Value.Read(errors, before: null, book, await grains.ReadGroups(), who, grains, sources, clock);
         if (errors.Count > 0)
@@ -69,8 +69,15 @@ internal static class ScheduleEndpoints
             return Problems.Invalid(errors);
         }
 
-        var saved = await Save(schedule, before: null, book, who, grains);
-        if (saved.Problem is { } problem)
+        var saved = await schedule.Judge(before: null, book, who, grains);
+        var problem = saved.Problem;
+        if (protects)
+        {
+            problem ??= await new SettingWrites(http, grains, clock).TurnProtectionOn(who);
+        }
+
+        problem ??= (await grains.Book().Put(schedule)).ToResult();
+        if (problem is not null)
         {
             return problem;
         }
@@ -112,8 +119,8 @@ internal static class ScheduleEndpoints
             return Problems.Invalid(errors);
         }
 
-        var saved = await Save(schedule, before, book, who, grains);
-        if (saved.Problem is { } refused)
+        var saved = await schedule.Judge(before, book, who, grains);
+        if ((saved.Problem ?? (await grains.Book().Put(schedule)).ToResult()) is { } refused)
         {
             return refused;
         }
@@ -179,55 +186,10 @@ internal static class ScheduleEndpoints
         return TypedResults.Ok(preview.TargetsOf(window).Select(target => RunTargetView.Of(target, schedule)));
     }
 
-    internal static async Task<Results<Ok<ScheduleView[]>, ValidationProblem, ProblemHttpResult>> AddPreset(
-        JsonBody<PresetRequest> body, Requester who, IGrainFactory grains, Previews previews, UpdateSources sources,
-        TimeProvider clock, AnswerNotice notice)
+    internal static bool ReadProtect(string? protect, Dictionary<string, string[]> errors)
     {
-        var restarting = new Dictionary<string, JsonElement> { ["restart_services"] = JsonSerializer.SerializeToElement(true) };
-        List<ScheduleSpec> homelab =
-        [
-            new() { Name = "guests", Action = "patch-guests", When = "every Sunday at 03:00", Options = restarting },
-            new() { Name = "hosts", Action = "campaign", When = "first Saturday at 03:00", ApprovalHours = 18 },
-        ];
-        if (body.Value.RestartGuests is true)
-        {
-            homelab.Add(new()
-            {
-                Name = "restarts",
-                Action = "reboot",
-                When = "every Sunday at 04:00",
-                WindowMinutes = 180,
-                Filter = "proxmox_role=='guest'",
-                Options = new() { [OldCodeRestarts.Option] = JsonSerializer.SerializeToElement(true) },
-            });
-        }
-
-        var book = await grains.Book().Get();
-        var errors = new Dictionary<string, string[]>();
-        foreach (var spec in homelab.Where(spec => book.Find(spec.Name!) is not null))
-        {
-            notice.Say($"There is a schedule '{spec.Name}' already. It was not changed.");
-        }
-
-        foreach (var spec in homelab.Where(spec => book.Find(spec.Name!) is null))
-        {
-            var zoned = spec with { TimeZone = body.Value.TimeZone };
-            var schedule = await zoned.Read(errors, before: null, book, await grains.ReadGroups(), who, grains, sources, clock);
-            if (errors.Count > 0)
-            {
-                return Problems.Invalid(errors);
-            }
-
-            var (next, problem) = await Save(schedule, before: null, book, who, grains);
-            if (next is null)
-            {
-                return problem!;
-            }
-
-            book = next;
-        }
-
-        return await List(who, grains, previews);
+        errors.Check("protect", protect is null or "true" or "false", "It must be true or false.");
+        return protect is "true";
     }
 
     /// <summary>The schedule of a name, or the 404 or 403 that says why there is none. To look at it, a part is enough.</summary>
@@ -260,14 +222,6 @@ internal static class ScheduleEndpoints
 
         body.KeepUnnamed(stored with { Tags = null, Pools = null, Names = null }, notice);
         return body.Value;
-    }
-
-    private static async Task<Judged<ScheduleBook>> Save(
-        Schedule schedule, Schedule? before, ScheduleBook book, Requester who, IGrainFactory grains)
-    {
-        var judged = await schedule.Judge(before, book, who, grains);
-        var problem = judged.Problem ?? (await grains.Book().Put(schedule)).ToResult();
-        return problem is null ? judged : new(null, problem);
     }
 
     internal static async Task<Preview?> PreviewOf(string name, Requester who, IGrainFactory grains, Previews previews)
@@ -306,4 +260,5 @@ internal static class ScheduleEndpoints
     private static ProblemHttpResult None(string name) => TypedResults.Problem(Problems.NotFound("schedule", name));
 
     internal const string Named = "The schedule's name.";
+    internal const string Protects = "true: with protection turned on for all guests, unless a person has chosen their method.";
 }

@@ -35,6 +35,8 @@ internal static class ScheduleViews
         {
             Understood = UnderstoodTimes.Of(schedule, preview.Context.Now),
             Unprotected = preview.Gaps,
+            WaysBack = preview.WaysBack,
+            LeftOut = preview.LeftOut,
             Frozen = frozen,
             CalendarNotice = calendarNotice,
             NextUnfrozen = unfrozen,

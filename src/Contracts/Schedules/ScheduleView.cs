@@ -26,6 +26,13 @@ public sealed record ScheduleView(
     /// <summary>Its guests that can't have their protection, each with the cause and the choices.</summary>
     public IReadOnlyList<ProtectionGap> Unprotected { get; init; } = [];
 
+    /// <summary>Its guests by what they have against a bad update; missing when it updates none, and where it is partial.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public WaysBack? WaysBack { get; init; }
+
+    /// <summary>The sources that were found on its machines, and that it does not update.</summary>
+    public IReadOnlyList<string> LeftOut { get; init; } = [];
+
     /// <summary>The freeze that skips its next window as a whole, or the last of several in a row; missing when none does.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunFreeze? Frozen { get; init; }

@@ -173,13 +173,18 @@ internal static class ScheduleCommands
         fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", nameof(PresetRequest.TimeZone));
         fields.Flag("--restart-guests", "After Sunday's updates, restart the guests that still run old code.",
             true, nameof(PresetRequest.RestartGuests));
+        fields.Flag("--protect", "Turn protection on: a snapshot, or else a backup, before each update of a guest.",
+            true, nameof(PresetRequest.Protect));
         const string Homelab = "guests on Sunday at 3; hosts on the first Saturday, with approval.";
         return fields.AddTo(NamedThings.Plain("preset", $"Set up a homelab: {Homelab}", async call =>
         {
             var request = new Body<PresetRequest>(fields.Read(call.Parsed));
             var restarts = (bool?)request[preset => preset.RestartGuests] is true ? " Guests with old code restart from 4 on." : null;
+            var before = await call.List<ScheduleView>(Schedules.Path);
+            string[] names = restarts is null ? ["guests", "hosts"] : ["guests", "hosts", "restarts"];
+            var wasThere = before.Any(row => names.Contains(row.Value.Name));
             await call.Server.PostForList<ScheduleView>("api/presets/homelab", fields.Read(call.Parsed), call.Cancellation);
-            return call.Server.HasSaidNotice ? "nannyctl schedule list shows the schedules." : $"Set up: {Homelab}{restarts}";
+            return wasThere ? "nannyctl schedule list shows the schedules." : $"Set up: {Homelab}{restarts}";
         }));
     }
 

@@ -64,6 +64,11 @@ internal static class ScheduleTable
             yield return $"{frozen.Text} Next: {next}.";
         }
 
+        foreach (var limit in ScheduleLimits.InWords(schedule))
+        {
+            yield return limit;
+        }
+
         if (schedule.CalendarNotice is { } calendar)
         {
             yield return calendar.Message;

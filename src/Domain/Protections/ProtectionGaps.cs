@@ -104,7 +104,11 @@ public static class ProtectionGaps
         return new(CheckName, CheckResult.Ok, "No problem with its protection is known. Free space is checked at the update.", null);
     }
 
-    private static bool IsUpdatedFromHere(Target updated)
+    /// <summary>Whether a guest has volumes beside the first, which a rollback takes back too; null when its disks are not known.</summary>
+    public static bool? HasDataVolumes(IReadOnlyList<GuestDisk>? disks) =>
+        disks is null ? null : disks.Count(disk => disk.Key is not ("efidisk0" or "tpmstate0")) > 1;
+
+    internal static bool IsUpdatedFromHere(Target updated)
     {
         if (updated.Node.WatchesOnly)
         {

@@ -32,6 +32,13 @@ public static class ProtectionScopes
     public static Refusal? TooMany(int count) =>
         count > MaxCount ? new("too-many-protections", $"There may be {MaxCount} at most. Set one for a group instead.") : null;
 
+    /// <summary>The scopes with a snapshot or backup for all guests. A method that a person chose stays, also <c>none</c>.</summary>
+    public static Dictionary<string, Protection> TurnedOn(IReadOnlyDictionary<string, Protection> scopes)
+    {
+        var ofAll = scopes.GetValueOrDefault(Default) ?? new();
+        return new(scopes) { [Default] = ofAll with { Method = ofAll.Method ?? ProtectionMethod.SnapshotOrBackup } };
+    }
+
     /// <summary>Merges the scopes of a guest. Where its groups differ, the more cautious one counts.</summary>
     public static Protection Of(IReadOnlyDictionary<string, Protection> scopes, string guest, IEnumerable<string> groups)
     {

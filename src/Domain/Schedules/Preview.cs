@@ -66,6 +66,12 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     /// <summary>Its guests that can't have their protection.</summary>
     public IReadOnlyList<ProtectionGap> Gaps { get; init; } = [];
 
+    /// <summary>What its guests have against a bad update; null when it updates none.</summary>
+    public WaysBack? WaysBack { get; init; }
+
+    /// <summary>The sources that its machines have, and that it does not update.</summary>
+    public IReadOnlyList<string> LeftOut { get; init; } = [];
+
     /// <summary>True when it has only the machines of some of the schedule's clusters, for a person who sees no others.</summary>
     public bool IsPartial { get; init; }
 

@@ -58,18 +58,38 @@ public sealed class RunProtection(Schedule schedule, IReadOnlyList<FleetMember> 
             return members.Gaps(scopes, schedule.Patch.Protection);
         }
 
+        return GuestsBefore(ids).Gaps(scopes, schedule.Campaign?.Protection);
+    }
+
+    /// <summary>Counts the same guests by what they have when an update breaks them; null when it updates no guest.</summary>
+    public WaysBack? WaysBackOf(IEnumerable<RunTarget> targets)
+    {
+        var ids = targets.Select(target => target.Id).ToHashSet();
+        if (schedule.Action is not ScheduleAction.PatchGuests)
+        {
+            var guests = GuestsBefore(ids).ToArray();
+            return guests is [] ? null : WaysBack.Of(guests, scopes, _ => schedule.Campaign?.Protection);
+        }
+
+        var members = fleet.Where(member => ids.Contains(member.Target.Id));
+        var isAlwaysProtected = schedule.Patch.SourceNames().All(name => UpdateSourceKind.Of(name).NeedsProtection);
+        return WaysBack.Of(members, isAlwaysProtected ? ProtectionScopes.TurnedOn(scopes) : scopes, AskedFor);
+    }
+
+    private IEnumerable<FleetMember> GuestsBefore(HashSet<string> hosts)
+    {
         if (schedule.Campaign is not { } order)
         {
             return [];
         }
 
-        var guests = fleet.Where(member => member.Target.IsHost && ids.Contains(member.Target.Id))
+        var guests = fleet.Where(member => member.Target.IsHost && hosts.Contains(member.Target.Id))
             .Select(host => host.Target.Node)
             .Where(node => order.Nodes?.Contains(node.Name) is not false)
             .SelectMany(node => GuestPatches.Of(order, node) ?? [])
             .Select(guest => guest.Target)
             .ToHashSet();
-        return fleet.Where(member => guests.Contains(member.Target.Id)).Gaps(scopes, order.Protection);
+        return fleet.Where(member => guests.Contains(member.Target.Id));
     }
 
     private Protection? AskedFor(FleetMember member) => ReleaseSchedules.ProtectionOf(schedule, member, scopes);

@@ -32,6 +32,22 @@ public sealed record ScheduleBook
     /// <summary>The keys to the calendar feed, one for each person who has one.</summary>
     public IReadOnlyList<Subscription> Subscriptions { get; init; } = [];
 
+    /// <summary>Whether VMs, and each source beside packages, are to be updated too; null while nobody has answered that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, bool>? Answers { get; init; }
+
+    /// <summary>Notes one answer for some keys of <see cref="Answers"/>.</summary>
+    public ScheduleBook WithAnswer(IEnumerable<string> keys, bool isYes)
+    {
+        var answers = Answers?.ToDictionary() ?? [];
+        foreach (var key in keys)
+        {
+            answers[key] = isYes;
+        }
+
+        return this with { Answers = answers };
+    }
+
     /// <summary>Finds a schedule; null when there is none of this name.</summary>
     public Schedule? Find(string name) => Schedules.FirstOrDefault(schedule => schedule.Name == name);
 

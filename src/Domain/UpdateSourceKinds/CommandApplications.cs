@@ -10,6 +10,7 @@ public static class CommandApplications
     public static UpdateSourceKind Kind { get; } = new(Name, "applications", "application")
     {
         Label = "Applications with an update command",
+        FoundNoun = "helper script",
         OtherPrefixes = ["applications"],
         Facet = UpdateSourceFacet.Applications,
 

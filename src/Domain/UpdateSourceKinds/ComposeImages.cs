@@ -10,6 +10,7 @@ public static class ComposeImages
     public static UpdateSourceKind Kind { get; } = new(Name, "Compose images", "image")
     {
         Label = "Docker Compose images",
+        FoundNoun = "Compose project",
         OtherNames = ["docker", "docker-compose"],
         OtherPrefixes = ["docker"],
         HasProjects = true,

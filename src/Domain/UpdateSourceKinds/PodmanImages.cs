@@ -10,6 +10,7 @@ public static class PodmanImages
     public static UpdateSourceKind Kind { get; } = new(Name, "Podman images", "image")
     {
         Label = "Podman images",
+        FoundNoun = "Podman unit",
         HasProjects = true,
         Facet = UpdateSourceFacet.Applications,
         FoundBy = "has_program podman",

@@ -9,6 +9,9 @@ public sealed record UpdateSourceKind(string Name, string Title, string ItemNoun
     /// <summary>Its check box in the form of a schedule; null when the form does not offer it.</summary>
     public string? Label { get; init; }
 
+    /// <summary>What is counted where it was found, such as <c>Compose project</c>; null when nobody is asked about it.</summary>
+    public string? FoundNoun { get; init; }
+
     /// <summary>What people also type for it where they choose sources.</summary>
     public IReadOnlyList<string> OtherNames { get; init; } = [];
 

@@ -44,6 +44,10 @@ public interface IScheduleBookGrain : IGrainWithIntegerKey
     [Alias("Pause")]
     Task Pause(string? person);
 
+    /// <inheritdoc cref="ScheduleBook.WithAnswer"/>
+    [Alias("Answer")]
+    Task Answer(string[] keys, bool isYes);
+
     /// <summary>Replaces a person's key to the calendar feed; null revokes it.</summary>
     [Alias("Subscribe")]
     Task Subscribe(string personId, string? hash);
@@ -99,6 +103,8 @@ internal sealed class ScheduleBookGrain(
     }
 
     public Task RemoveFreeze(string name) => Store(Book with { Freezes = [.. Book.Freezes.Where(freeze => freeze.Name != name)] });
+
+    public Task Answer(string[] keys, bool isYes) => Store(Book.WithAnswer(keys, isYes));
 
     public async Task Pause(string? person)
     {

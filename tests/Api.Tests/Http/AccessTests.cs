@@ -105,6 +105,8 @@ public sealed class AccessTests(SharedServer shared)
         ["POST /api/schedules/{name}/runs/{id}/approve"] = "approve",
         ["POST /api/schedules/{name}/runs/{id}/reject"] = "approve",
         ["POST /api/presets/homelab"] = "operate",
+        ["GET /api/coverage"] = "administer everywhere",
+        ["POST /api/coverage"] = "administer everywhere",
         ["GET /api/pause"] = "view",
         ["PUT /api/pause"] = "operate everywhere",
         ["DELETE /api/pause"] = "operate everywhere",

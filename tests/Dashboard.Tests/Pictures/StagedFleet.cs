@@ -13,6 +13,7 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
     private static readonly OsRelease Debian = new("debian", [], "13", "Debian GNU/Linux 13 (trixie)");
 
     private readonly ConcurrentDictionary<string, HostPeer> hosts = [];
+    private readonly ConcurrentDictionary<string, Inventory> reported = [];
     private int lastVmid = 99;
 
     /// <summary>Whether the server asks for the checks, so that nobody has to start them.</summary>
@@ -45,6 +46,13 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
             await Report(host.Key, members, host.Value);
         }));
     }
+
+    /// <summary>Reports as a host does after <c>update_commands: true</c>.</summary>
+    public Task AllowCommands(string host) => hosts[host].ReportInventory(reported[host] with
+    {
+        CollectedAt = DateTimeOffset.UtcNow,
+        Capabilities = [.. reported[host].Capabilities!, Capability.UpdateCommands],
+    });
 
     /// <summary>Makes or changes something through the API.</summary>
     public async Task Send(string method, string path, string json)
@@ -80,7 +88,7 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
     {
         var peer = hosts[host.Name];
         var healthy = Some.Healthy(peer, guests);
-        await peer.ReportInventory(healthy with
+        await peer.ReportInventory(reported[host.Name] = healthy with
         {
             Cluster = healthy.Cluster! with { Members = members, Clustered = members.Length > 1 },
             Host = healthy.Host! with { Os = Debian, PendingUpdates = host.Updates.Length, PackageListsAt = healthy.CollectedAt },

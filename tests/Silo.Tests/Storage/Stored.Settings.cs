@@ -128,6 +128,7 @@ internal static partial class Stored
             ],
             PausedBy = "admin",
             PausedAt = Noon,
+            Answers = new Dictionary<string, bool> { ["compose"] = true, ["vm"] = false },
             Subscriptions = [new("1", "ab")],
         },
         ["schedule-state"] = new ScheduleState

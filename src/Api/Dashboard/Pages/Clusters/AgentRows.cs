@@ -2,6 +2,7 @@ using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
@@ -50,8 +51,7 @@ internal static class AgentRows
     public static string GuestsOf(ClusterId cluster) => $"proxmox_role=='guest'&&id~{AgentFilter.Quote($"{cluster}-")}";
 
     /// <summary>Whether a guest has volumes beside the first, which a rollback takes back too; null when its disks are not known.</summary>
-    public static bool? HasDataVolumes(GuestRow guest) =>
-        guest.Disks is { } disks ? disks.Count(disk => disk.Key is not ("efidisk0" or "tpmstate0")) > 1 : null;
+    public static bool? HasDataVolumes(GuestRow guest) => ProtectionGaps.HasDataVolumes(guest.Disks);
 
     /// <summary>Where a row's page is.</summary>
     public static string PageOf(AgentRow row) =>

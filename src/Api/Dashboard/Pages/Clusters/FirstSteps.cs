@@ -1,7 +1,7 @@
+using NannyOrleans.Api.Dashboard.Pages.Schedules;
 using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Notifications;
-using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Protections;
 
@@ -9,12 +9,19 @@ namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 
 /// <summary>How far the first-run checklist is, as the API says. So a step that was made elsewhere is done too.</summary>
 /// <param name="Protection">The protection of all guests.</param>
-/// <param name="Gaps">The guests that can't have theirs; null when that was not read.</param>
 /// <param name="Schedules">The schedules.</param>
 /// <param name="Targets">The targets of notifications.</param>
-public sealed record FirstSteps(
-    Protection Protection, IReadOnlyList<ProtectionGap>? Gaps, IReadOnlyList<ScheduleView> Schedules, IReadOnlyList<FirstTarget> Targets)
+public sealed record FirstSteps(Protection Protection, IReadOnlyList<ScheduleView> Schedules, IReadOnlyList<FirstTarget> Targets)
 {
+    /// <summary>What was found beside packages; null when that was not read.</summary>
+    public CoverageView? Coverage { get; init; }
+
+    /// <summary>True when nothing that was found waits for an answer, or for a host's consent.</summary>
+    public bool HasDecidedOnCoverage => Coverage is { IsOpen: false, Agents: [] };
+
+    /// <summary>The hosts and machines on which nothing is updated, since they only watch.</summary>
+    public IReadOnlyList<string> Watching => Coverage?.Watching ?? [];
+
     /// <summary>The feeds of advisories; null when they were not read.</summary>
     public AdvisoryStatus? Advisories { get; init; }
 
@@ -24,15 +31,23 @@ public sealed record FirstSteps(
     /// <summary>True when a person has said yes or no to advisories.</summary>
     public bool HasDecidedOnAdvisories => HasAdvisories || Advisories is { IsDecided: true };
 
-    /// <summary>True when guests get a snapshot or backup before an update.</summary>
-    public bool TakesSnapshots => Protection.Saves();
+    /// <summary>True when the schedule has guests without a snapshot, and nobody has chosen that.</summary>
+    public bool LacksProtection =>
+        Protection.Method is null && Updating is { WaysBack.Nothing: > 0 } schedule && !ScheduleWords.HasMethod(schedule);
+
+    /// <summary>True when updates are installed on schedule, as protected as a person wants it.</summary>
+    public bool HasSundays => Updating is not null && !LacksProtection;
+
+    /// <summary>A schedule that updates hosts again and again; null for none.</summary>
+    public ScheduleView? OfHosts => Schedules.FirstOrDefault(
+        schedule => schedule is { Spec.Action: "campaign", Next: not null } && !ScheduleWords.IsPlannedOnce(schedule));
 
     /// <summary>A schedule that installs updates on guests or other machines; null for none.</summary>
     public ScheduleView? Updating =>
         Schedules.FirstOrDefault(schedule => schedule is { Spec.Action: "patch-guests" or "patch-machines", Next: not null });
 
     /// <summary>True when the steps after the first host are done.</summary>
-    public bool AreDone => TakesSnapshots && Updating is not null && Targets.Count > 0 && HasDecidedOnAdvisories;
+    public bool AreDone => HasSundays && HasDecidedOnCoverage && Targets.Count > 0 && HasDecidedOnAdvisories;
 }
 
 /// <summary>A target of notifications, as far as the checklist needs it.</summary>

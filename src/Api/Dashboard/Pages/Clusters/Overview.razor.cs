@@ -9,6 +9,7 @@ using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Contracts.Protections;
+using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Clusters;
@@ -34,7 +35,7 @@ public partial class Overview
     private readonly Reading<IReadOnlyList<PatchView>> running = new();
     private readonly Reading<IReadOnlyList<PlannedBatch>> planned = new();
     private readonly Reading<ProtectionView[]> protections = new();
-    private readonly Reading<ProtectionView> withGaps = new();
+    private readonly Reading<CoverageView> coverage = new();
     private readonly Reading<TargetView[]> targets = new();
     private readonly Reading<Domain.Vulnerabilities.AdvisoryStatus> advisories = new();
 
@@ -97,7 +98,11 @@ public partial class Overview
             }
 
             var usual = scopes.FirstOrDefault(scope => scope.Scope is ProtectionScopes.Default)?.Spec ?? new();
-            return new(usual, withGaps.Value?.Unprotected, schedules, [.. all.Select(FirstTarget.Of)]) { Advisories = advisories.Value };
+            return new(usual, schedules, [.. all.Select(FirstTarget.Of)])
+            {
+                Coverage = coverage.Value,
+                Advisories = advisories.Value,
+            };
         }
     }
 
@@ -131,7 +136,10 @@ public partial class Overview
         var fleet = LoadFleet();
         var tasks = Read(running, "/api/patches?status=pending,running&per_page=3");
         var batches = Read(planned, "/api/patches/batches/planned");
-        await Task.WhenAll(fleet, tasks, batches, LoadNeeds());
+
+        // The first checks find VMs, images and helper scripts one by one, and each changes the checklist's question.
+        var found = ShowsChecklist || AskedStart is "true" ? Read(coverage, "/api/coverage") : Task.CompletedTask;
+        await Task.WhenAll(fleet, tasks, batches, found, LoadNeeds());
         hadOpenSteps |= ShowsChecklist;
     }
 
@@ -149,11 +157,10 @@ public partial class Overview
             base.LoadSettings(), Read(protections, "/api/protections"), Read(targets, "/api/notifications/targets"),
             Read(advisories, "/api/advisories"));
 
-        // The guests without protection take a look at the whole fleet, and only the checklist names them.
-        var mayShow = AskedStart is "true" || (IsChecklistHidden is false && (hadOpenSteps || Steps is { AreDone: false }));
-        if (mayShow && Steps is { TakesSnapshots: true })
+        // That takes a look at the whole fleet, and only the checklist needs it.
+        if (AskedStart is "true" || IsChecklistHidden is false)
         {
-            await Read(withGaps, $"/api/protections/{ProtectionScopes.Default}");
+            await Read(coverage, "/api/coverage");
         }
     }
 

@@ -135,7 +135,8 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
         }
 
         var skipped = run.Skipped is 0 ? null : $", {Show.Number(run.Skipped)} skipped";
-        return Coming(run.Start, $"{NameOf(schedule)}: {machines}{skipped}{partlyFrozen}", page);
+        var limits = string.Concat(ScheduleLimits.InShort(schedule).Select(limit => $", {limit}"));
+        return Coming(run.Start, $"{NameOf(schedule)}: {machines}{skipped}{limits}{partlyFrozen}", page);
     }
 
     // One row for a freeze, at the first run that it skips.

@@ -4,6 +4,7 @@ using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.UpdateSourceKinds;
 
@@ -24,6 +25,15 @@ internal static class ScheduleWords
     public static readonly (string Address, string Text)[] Path = [("/schedules", "Schedules")];
 
     public static string PageOf(string schedule) => $"/schedules/{Uri.EscapeDataString(schedule)}";
+
+    /// <summary>True when it has a method of protection, which replaces that of each guest.</summary>
+    public static bool HasMethod(ScheduleView schedule) =>
+        schedule.Spec.Options?.GetValueOrDefault("protection") is { ValueKind: JsonValueKind.Object } own
+        && own.TryGetProperty("method", out var method) && method.ValueKind is JsonValueKind.String;
+
+    /// <summary>The form that decides whether its guests get a snapshot.</summary>
+    public static string PageOfProtection(ScheduleView schedule, string back) =>
+        HasMethod(schedule) ? $"{PageOf(schedule.Name)}?edit=true" : ScopeLinks.Form(ProtectionScopes.Default, back);
 
     public static string What(ScheduleSpec spec) => Actions.First(one => one.Value == spec.Action).Text;
 

@@ -1,0 +1,178 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Audit;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Protections;
+using NannyOrleans.Contracts.Schedules;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
+using NannyOrleans.Domain.Sources;
+using NannyOrleans.Grains.FeatureLevels;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Schedules;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>The one question about VMs, images and helper scripts. A yes changes guest settings, so it is for administrators.</summary>
+internal static class CoverageEndpoints
+{
+    public static void MapCoverage(this IEndpointRouteBuilder routes)
+    {
+        var coverage = routes.MapGroup("/api/coverage").WithTags("Schedules");
+        coverage.MapGet("/", Get).NeedsEverywhere(Powers.Administer).WithName("GetCoverage")
+            .WithSummary("Say which VMs, images and helper scripts were found and are not updated, and what updating them allows.");
+        coverage.MapPost("/", Answer).NeedsEverywhere(Powers.Administer).WithName("AnswerCoverage")
+            .WithSummary("Update what was found from now on, or leave it out. A yes sets the guest settings and the schedules' sources.");
+    }
+
+    internal static async Task<Ok<CoverageView>> Get(IGrainFactory grains, Previews previews)
+    {
+        var book = await grains.Book().Get();
+        return TypedResults.Ok(await View(await previews.Fleet(book), book, grains));
+    }
+
+    internal static async Task<Results<Ok<CoverageView>, ValidationProblem, ProblemHttpResult>> Answer(
+        JsonBody<CoverageRequest> body, Requester who, HttpContext http, IGrainFactory grains, UpdateSources sources, ScheduleTicks ticks,
+        TimeProvider clock, AuditNote note, AnswerNotice notice)
+    {
+        if (body.Value.Update is not { } update)
+        {
+            return Problems.Invalid(new Dictionary<string, string[]> { ["update"] = ["It must be true or false."] });
+        }
+
+        var book = await grains.Book().Get();
+        var groups = await grains.GetGrain<IGroupsGrain>(0).All();
+        var fleet = await grains.ReadMembers(groups.Rules, clusters: []);
+        var coverage = new Coverage(fleet, groups.GuestSettings, book);
+        if (coverage.Found is not { } found || (!update && !coverage.IsOpen))
+        {
+            notice.NothingChanged("Nothing waits for an answer.");
+            return TypedResults.Ok(await View(fleet, book, grains));
+        }
+
+        if (body.Value.Found is { } seen && seen != found)
+        {
+            return new Refusal("changed-meanwhile", $"The checks have now found {found}. Read the question again.").ToResult()!;
+        }
+
+        // An older silo would drop the answer when it saves a schedule.
+        if ((await grains.RefusedByOlderRelease("This answer")).ToResult() is { } tooEarly)
+        {
+            return tooEarly;
+        }
+
+        if (update)
+        {
+            var errors = new Dictionary<string, string[]>();
+            var settings = new Dictionary<string, GuestSettings>();
+            var schedules = new List<Schedule>();
+            var problem = await JudgeSettings(coverage, groups, grains, settings, errors);
+            foreach (var (before, names) in coverage.SchedulesOfYes())
+            {
+                var spec = WithSources(ScheduleSpec.Of(before), names);
+                var schedule = await spec.Read(errors, before, book, groups.Rules, who, grains, sources, clock);
+                if (errors.Count is 0)
+                {
+                    problem ??= (await schedule.Judge(before, book, who, grains)).Problem;
+                }
+
+                schedules.Add(schedule);
+            }
+
+            if (errors.Count > 0)
+            {
+                return Problems.Invalid(errors);
+            }
+
+            if ((problem ?? await Store(settings, schedules, groups, new(http, grains, clock), grains, ticks)) is { } refused)
+            {
+                return refused;
+            }
+        }
+
+        // Last: after a crash, what was not stored is still asked about.
+        await grains.Book().Answer(coverage.Asked, update);
+        note.Detail = update ? $"updated from now on: {found}" : $"left out: {found}";
+        return TypedResults.Ok(await View(fleet, await grains.Book().Get(), grains));
+    }
+
+    /// <summary>A schedule's settings with these sources in the place of its own.</summary>
+    internal static ScheduleSpec WithSources(ScheduleSpec spec, string[] names)
+    {
+        var options = (spec.Options ?? []).ExceptBy(["source", "sources"], option => option.Key, StringComparer.OrdinalIgnoreCase)
+            .ToDictionary();
+        options["sources"] = JsonSerializer.SerializeToElement(names);
+        return spec with { Options = options };
+    }
+
+    // Each is judged on top of those before it, so that the limit of scopes refuses before anything is stored.
+    private static async Task<ProblemHttpResult?> JudgeSettings(
+        Coverage coverage, GroupsState stored, IGrainFactory grains, Dictionary<string, GuestSettings> read,
+        Dictionary<string, string[]> errors)
+    {
+        var planned = stored;
+        foreach (var (scope, decided) in coverage.SettingsOfYes())
+        {
+            read[scope] = GuestSettingsChecks.Read(decided, scope, errors);
+            var (next, problem) = await planned.JudgeGuestSettings(scope, target: null, read[scope], grains, errors);
+            if (next is null)
+            {
+                return problem;
+            }
+
+            planned = next;
+        }
+
+        return null;
+    }
+
+    // Schedules first: a guest is asked about until its own settings are stored, so a repeated yes finds all that is left.
+    private static async Task<ProblemHttpResult?> Store(
+        Dictionary<string, GuestSettings> settings, List<Schedule> schedules, GroupsState before, SettingWrites writes,
+        IGrainFactory grains, ScheduleTicks ticks)
+    {
+        foreach (var schedule in schedules)
+        {
+            var detail = $"options.sources: {string.Join(", ", schedule.Patch.SourceNames())}";
+            if (await writes.Store("replace-schedule", schedule.Name, detail, () => grains.Book().Put(schedule)) is { } refused)
+            {
+                return refused;
+            }
+
+            await ticks.Tick(schedule);
+        }
+
+        var groups = grains.GetGrain<IGroupsGrain>(0);
+        foreach (var (scope, next) in settings)
+        {
+            var detail = string.Join("; ", GuestSettingsChanges.Of(before.GuestSettings?.GetValueOrDefault(scope) ?? new(), next));
+            if (await writes.Store("put-guest-settings", scope, detail, () => groups.SetGuestSettings(scope, next)) is { } refused)
+            {
+                return refused;
+            }
+        }
+
+        return null;
+    }
+
+    private static async Task<CoverageView> View(IReadOnlyList<FleetMember> fleet, ScheduleBook book, IGrainFactory grains)
+    {
+        var groups = await grains.GetGrain<IGroupsGrain>(0).All();
+        var coverage = new Coverage(fleet, groups.GuestSettings, book);
+        string[] schedules = [.. coverage.SchedulesOfYes().Select(change => change.Schedule.Name)];
+        var watching = fleet.Where(member => member.Target is { Guest: null, Node.WatchesOnly: true });
+        return new(coverage.Found, coverage.IsOpen, [.. coverage.Allows()], schedules, coverage.AgentsWithoutCommands())
+        {
+            HasAgreed = book.Answers?.Values.Contains(true) is true,
+            Watching = [.. watching.Select(member => member.Name).Order(StringComparer.Ordinal)],
+            WaysBack = WaysBack.Of(fleet, ProtectionScopes.TurnedOn(groups.Protections), askedFor: _ => null),
+        };
+    }
+}

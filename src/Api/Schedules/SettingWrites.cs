@@ -1,0 +1,50 @@
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Audit;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Protections;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.History;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>Stores the further settings of a call, each with the audit entry of its own route.</summary>
+internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, TimeProvider clock)
+{
+    /// <summary>Writes the entry first: what can't be written down is not done.</summary>
+    public async Task<ProblemHttpResult?> Store(string action, string target, string detail, Func<Task<Refusal?>> store)
+    {
+        var history = grains.GetGrain<IHistoryGrain>(0);
+        var entry = new AuditEntry(clock.GetUtcNow(), Audited.Actor(http.User), action, target, "asked", detail)
+        {
+            Address = Audited.Address(http),
+            Cluster = Audited.ClusterOf(target),
+        };
+        await history.AddAudit(entry);
+        var refusal = await store();
+        if (refusal is not null)
+        {
+            await history.AddAudit(entry with { Result = refusal.Code, Detail = refusal.Message });
+        }
+
+        return refusal.ToResult();
+    }
+
+    /// <summary>Turns protection on for all guests, unless a person has chosen their method.</summary>
+    public async Task<ProblemHttpResult?> TurnProtectionOn(Requester who)
+    {
+        const string All = ProtectionScopes.Default;
+        var groups = grains.GetGrain<IGroupsGrain>(0);
+        var stored = await groups.All();
+        if (stored.Protections.GetValueOrDefault(All)?.Method is not null)
+        {
+            return null;
+        }
+
+        var next = ProtectionScopes.TurnedOn(stored.Protections)[All];
+        return stored.JudgeProtection(All, next, who, errors: []).Problem
+            ?? await Store("put-protection", All, "method: not set -> snapshot-or-backup", () => groups.Protect(All, next));
+    }
+}

@@ -1,0 +1,207 @@
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Readers;
+
+namespace NannyOrleans.Domain.Settings;
+
+/// <summary>
+/// One question for all that was found in guests and is not updated: VMs, images and helper scripts. Decides what a yes sets. What a person
+/// has set for a guest, a group or all is never asked about, and never changed.
+/// </summary>
+public sealed class Coverage
+{
+    /// <summary>The key of VMs in <see cref="ScheduleBook.Answers"/>. The other keys are the names of sources.</summary>
+    public const string Vms = "vm";
+
+    private const int MostNamed = 5;
+
+    private readonly IReadOnlyDictionary<string, GuestSettings>? scopes;
+    private readonly ScheduleBook book;
+    private readonly FleetMember[] guests;
+    private readonly Dictionary<string, HashSet<string>> guestsBySchedule;
+    private readonly FleetMember[] vms;
+    private readonly FoundSource[] sources;
+
+    /// <summary>Looks at a fleet.</summary>
+    /// <param name="fleet">All machines.</param>
+    /// <param name="scopes">The guest settings by scope; null for none.</param>
+    /// <param name="book">The schedules, and the earlier answers.</param>
+    public Coverage(IReadOnlyList<FleetMember> fleet, IReadOnlyDictionary<string, GuestSettings>? scopes, ScheduleBook book)
+    {
+        this.scopes = scopes;
+        this.book = book;
+        guests = [.. fleet.Where(member => member.Guest is not null).OrderBy(member => member.Name, StringComparer.Ordinal)];
+        guestsBySchedule = book.Schedules.Where(schedule => schedule.Action is ScheduleAction.PatchGuests).ToDictionary(
+            schedule => schedule.Name, schedule => RunTargets.Chosen(schedule, guests).Select(member => member.Target.Id).ToHashSet());
+        vms = [.. guests.Where(IsUndecidedVm)];
+        var ofKinds = FoundSources.Kinds.Select(kind => new FoundSource(kind, [.. guests.Where(member => IsLeftOut(member, kind))]));
+        sources = [.. ofKinds.Where(source => source.Guests is not [])];
+    }
+
+    /// <summary>What is not updated, such as <c>1 VM, 2 Compose projects, 1 helper script</c>; null when there is nothing.</summary>
+    public string? Found
+    {
+        get
+        {
+            var parts = sources.Select(source =>
+                Wording.Count(source.Guests.Sum(member => FoundSources.Count(member, source.Kind)), source.Kind.FoundNoun!));
+            if (vms is not [])
+            {
+                parts = parts.Prepend(Wording.Count(vms.Length, "VM"));
+            }
+
+            return Asked is [] ? null : string.Join(", ", parts);
+        }
+    }
+
+    /// <summary>The keys that an answer is stored under.</summary>
+    public string[] Asked => [.. sources.Select(source => source.Kind.Name).Concat(vms is [] ? [] : [Vms])];
+
+    /// <summary>True when something was found to whose kind nobody has said no.</summary>
+    public bool IsOpen => Asked.Any(key => AnswerTo(key) is not false);
+
+    private FleetMember[] WithHelperScripts => [.. sources.Where(source => source.Kind.NeedsCommands).SelectMany(source => source.Guests)];
+
+    /// <summary>The sources of a new schedule for all guests: packages, and those that a person has said yes to.</summary>
+    public static string[] AgreedSources(ScheduleBook book)
+    {
+        var agreed = FoundSources.Kinds.Select(kind => kind.Name).Where(name => book.Answers?.GetValueOrDefault(name) is true);
+        return [SourceName.Packages, .. agreed];
+    }
+
+    /// <summary>Says what a yes allows, one paragraph for each kind of thing.</summary>
+    public IEnumerable<string> Allows()
+    {
+        if (vms is not [])
+        {
+            yield return $"Hosts run updates as root in Linux VMs, through their QEMU guest agents: {Names(vms)}, and each later VM.";
+        }
+
+        foreach (var source in sources.Where(source => source.Kind.AsksRegistries))
+        {
+            yield return $"{source.Kind.Title} are pulled from their registries, such as Docker Hub, and their containers are restarted: "
+                + $"in {Names(source.Guests)}, and in each later guest.";
+        }
+
+        if (WithHelperScripts is [_, ..] helped)
+        {
+            yield return $"The community's helper scripts are downloaded and run as root in {Names(helped)}. Nobody has signed or checked "
+                + "them. For new versions, the server asks GitHub or the application's forge, and the guest may ask npm or PyPI.";
+        }
+
+        if (WithHelperScripts.Where(IsPrivileged).ToArray() is [_, ..] privileged)
+        {
+            yield return $"In a privileged container, a script can take over the host: {Names(privileged)}.";
+        }
+    }
+
+    /// <summary>The guest settings that a yes stores, by scope. It only fills fields that no scope of a guest has.</summary>
+    public Dictionary<string, GuestSettings> SettingsOfYes()
+    {
+        var changed = new Dictionary<string, GuestSettings>();
+        if (vms is not [])
+        {
+            changed[ProtectionScopes.Default] = Stored(ProtectionScopes.Default) with { GuestAgent = GuestAgentUse.Updates };
+        }
+
+        foreach (var member in WithHelperScripts)
+        {
+            var scope = GuestScopes.Own(member.Target)[0];
+            var merged = SettingsOf(member);
+            var own = Stored(scope);
+            var next = own with
+            {
+                AllowCommands = merged.AllowCommands is null ? true : own.AllowCommands,
+                AskForges = merged.AskForges is null ? true : own.AskForges,
+            };
+            if (next != own)
+            {
+                changed[scope] = next;
+            }
+        }
+
+        return changed;
+    }
+
+    /// <summary>The schedules that a yes changes, each with all its sources.</summary>
+    public IEnumerable<(Schedule Schedule, string[] Sources)> SchedulesOfYes()
+    {
+        foreach (var schedule in book.Schedules.Where(InstallsAllUpdates))
+        {
+            var own = schedule.Patch.SourceNames();
+            var added = sources.Where(source => source.Guests.Any(member => Selects(schedule, member)))
+                .Select(source => source.Kind.Name).Except(own).ToArray();
+            if (added is not [])
+            {
+                yield return (schedule, [.. own, .. added]);
+            }
+        }
+    }
+
+    /// <summary>Names the hosts, and VMs with an agent, that refuse a helper script which is allowed or asked about.</summary>
+    public string[] AgentsWithoutCommands()
+    {
+        var kind = UpdateSourceList.OfGuestSettings;
+        var isDeclined = AnswerTo(kind.Name) is false;
+        var wanted = guests.Where(member => FoundSources.Count(member, kind) > 0 && (SettingsOf(member).AllowCommands ?? !isDeclined));
+        var refusing = wanted.Select(member => member.Target.Node).Where(node => node.Means is not { RunsUpdateCommands: true });
+        return [.. refusing.Select(node => node.Hostname ?? node.Name.Value).Distinct().Order(StringComparer.Ordinal)];
+    }
+
+    // A schedule for a part of the updates, for one time, or behind a ring is somebody's careful work.
+    private static bool InstallsAllUpdates(Schedule schedule) =>
+        schedule is { Action: ScheduleAction.PatchGuests, Patch.SecurityOnly: false, IsExploitedOnly: false, Follows: null }
+        && schedule.Patch.SourceNames().Contains(SourceName.Packages)
+        && OneTime.Parse(schedule.When) is null;
+
+    private static bool IsPrivileged(FleetMember member) => member.Target.Guest is { Type: GuestType.Lxc, Seen.Unprivileged: false };
+
+    private static string Names(FleetMember[] members) =>
+        Wording.AndMore(string.Join(", ", members.Take(MostNamed).Select(member => member.Name)), members.Length - MostNamed);
+
+    private bool IsUndecidedVm(FleetMember member)
+    {
+        if (member.Target.Guest is not { Type: GuestType.Qemu, Agent: null } vm)
+        {
+            return false;
+        }
+
+        var canBeReached = vm.Seen.QemuAgent is not false && GuestAgents.Uncovered(vm) is null;
+        return canBeReached && GuestAgents.UseOf(vm) is GuestAgentUse.Off && SettingsOf(member).GuestAgent is null;
+    }
+
+    private bool IsLeftOut(FleetMember member, UpdateSourceKind kind)
+    {
+        if (FoundSources.Count(member, kind) is 0)
+        {
+            return false;
+        }
+
+        // Commands are allowed guest by guest, so an earlier yes does not reach a new one.
+        if (kind.NeedsCommands && SettingsOf(member).AllowCommands is var allows and not true)
+        {
+            return allows is null;
+        }
+
+        // After a yes, a schedule without the source is a person's choice.
+        return AnswerTo(kind.Name) is not true
+            && !book.Schedules.Any(schedule => Selects(schedule, member) && schedule.Patch.SourceNames().Contains(kind.Name));
+    }
+
+    private bool Selects(Schedule schedule, FleetMember member) =>
+        guestsBySchedule.GetValueOrDefault(schedule.Name)?.Contains(member.Target.Id) is true;
+
+    private bool? AnswerTo(string key) => book.Answers is { } answers && answers.TryGetValue(key, out var answer) ? answer : null;
+
+    private GuestSettings SettingsOf(FleetMember member) => GuestScopes.Of(scopes, member.Target, member.Groups);
+
+    private GuestSettings Stored(string scope) => scopes?.GetValueOrDefault(scope) ?? new();
+
+    private sealed record FoundSource(UpdateSourceKind Kind, FleetMember[] Guests);
+}
