@@ -267,7 +267,7 @@ turn_protection_on() {
     state=$(inside "[ -e $mark ] || echo new")
     [[ -n $state ]] || return 0
     if [[ -z $password ]]; then
-        echo "Snapshots before updates are left as they are. See Automation, Protection."
+        echo "Snapshots before updates are left as they are. See Settings, Guest settings."
         return
     fi
     state=$(ask_server /api/protections --header "@$work/token")

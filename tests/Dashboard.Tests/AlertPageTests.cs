@@ -104,16 +104,17 @@ public sealed class AlertPageTests(Installation installation)
         await DashboardPageTests.Inspect(tab, "alerts", Look.Light, Look.DarkPhone);
 
         await tab.Become(Look.Light);
-        await Follow("Limits and mutes");
+        await Follow("Mutes");
         await Expect(page.GetByText(FormattableString.Invariant($"until {lastDay:d MMM yyyy}: expected"))).ToBeVisibleAsync();
-        await Click("Edit");
+        await Follow("guest settings");
+        await Follow("Edit All guests");
         await Fill("Security updates, days", "123");
-        await Click("Save limit");
+        await Click("Save settings");
         await Expect(page.GetByText("Security updates: 123 days")).ToBeVisibleAsync();
         await DashboardPageTests.Inspect(tab, "limits", Look.Light);
 
         await tab.Become(Look.Light); // the last size was a phone's
-        await Follow("Notifications");
+        await tab.Visit("/notifications");
         await Click("ntfy");
         await Fill("Topic address", $"{world.Web}/gone/homelab");
         await SaveAndTest("ntfy-2", "Next try: in ");

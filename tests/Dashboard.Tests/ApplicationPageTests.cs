@@ -119,6 +119,7 @@ public sealed class ApplicationPageTests
         await tab.Visit("/settings/guests?scope=shop");
 
         await Field("allow_commands").SelectOptionAsync(bool.TrueString);
+        await page.GetByText("Your own commands", new() { Exact = true }).ClickAsync();
         await Button("Add application").ClickAsync();
         await Field("applications[0].name").FillAsync("pi-hole");
         await Field("applications[0].repository").FillAsync("pi-hole");

@@ -87,8 +87,9 @@ public sealed class HoldPageTests
         await page.GetByText("Options", new() { Exact = true }).ClickAsync();
         await Inspect(tab, "install-options");
         await Button(page, "Cancel").ClickAsync();
-        await Button(page, "Change…").ClickAsync();
-        await Expect(Button(page, "Save protection")).ToBeVisibleAsync();
+        await page.GetByRole(AriaRole.Region, new() { Name = "Protection" }).GetByRole(AriaRole.Link, new() { Name = "Guest settings" })
+            .ClickAsync();
+        await Expect(Button(page, "Save settings")).ToBeVisibleAsync();
         await Inspect(tab, "guest-protection");
         Assert.Empty(tab.Complaints);
     }

@@ -17,13 +17,14 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         var page = tab.Page;
         await Chromium.SignIn(page.Context, new(lab.Server.Url), "admin", Server.Password);
         await tab.Visit($"/agents/{vmid}");
-        await Click("Change…");
+        await page.GetByRole(AriaRole.Region, new() { Name = "Protection" }).GetByRole(AriaRole.Link, new() { Name = "Guest settings" })
+            .ClickAsync();
         await page.GetByLabel("Roll back automatically").SelectOptionAsync("never");
         await Click("Add probe");
         await page.GetByLabel("TCP port").FillAsync("8080");
         await lab.Send(HttpMethod.Put, "groups/unrelated", """{"tags":["unrelated"]}"""); // news must not empty the form
         await DashboardPageTests.Inspect(tab, "protection-form", Look.Light);
-        await Click("Save protection");
+        await Click("Save settings");
         await Expect(page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "Only a person rolls back" }))
             .ToContainTextAsync("Probes: connection to port 8080.");
 

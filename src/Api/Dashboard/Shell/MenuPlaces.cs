@@ -63,7 +63,7 @@ internal static class MenuPlaces
         new("Open", "/alerts"),
         new("Ended", "/alerts?state=ended"),
         new("Notifications", "/notifications") { IsForAdministrators = true },
-        new("Limits and mutes", "/limits"));
+        new("Mutes", "/mutes"));
 
     private static readonly MenuPlace Automation = new(
         "Automation",
@@ -71,8 +71,7 @@ internal static class MenuPlaces
         new("Schedules", "/schedules", "/schedules/"),
         new("Calendar", "/calendar"),
         new("Groups", "/groups"),
-        new("Freezes", "/freezes"),
-        new("Protection", "/protection"));
+        new("Freezes", "/freezes"));
 
     private static readonly MenuPlace Settings = new(
         "Settings",
@@ -81,7 +80,7 @@ internal static class MenuPlaces
         new("Your account", "/tokens"),
         new("Agents", "/agents"),
         new("Scripts", "/scripts", "/scripts/"),
-        new("Guest settings", "/settings/guests") { IsForAdministrators = true },
+        new("Guest settings", ScopeLinks.List, "/protection", "/limits"),
         new("Advisories", "/settings/advisories"),
         new("People", "/people", "/people/") { IsForAdministrators = true },
         new("Audit log", "/audit") { IsForAdministrators = true });

@@ -38,7 +38,6 @@ public partial class AgentDetails
     private readonly Reading<IReadOnlyList<ApplicationRow>> applications = new();
     private readonly Reading<ProtectionView> protection = new();
     private readonly UpdateSelection selection = new();
-    private readonly string formPlace = $"form-{Guid.NewGuid():N}";
     private HelperNeeds helperNeeds = HelperNeeds.None;
     private AgentRow? row;
     private AgentTable? guests;

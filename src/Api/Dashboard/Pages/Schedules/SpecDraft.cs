@@ -12,8 +12,13 @@ public sealed class SpecDraft(object start)
 {
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
+    private JsonObject saved = JsonSerializer.SerializeToNode(start, Json)!.AsObject();
+
     /// <summary>The body.</summary>
     public JsonObject Body { get; } = JsonSerializer.SerializeToNode(start, Json)!.AsObject();
+
+    /// <summary>True when it differs from what it started with, or was last saved as.</summary>
+    public bool IsChanged => !JsonNode.DeepEquals(Whole(), saved);
 
     /// <summary>The reason why the body was not taken.</summary>
     public ApiProblem? Problem { get; set; }
@@ -47,6 +52,21 @@ public sealed class SpecDraft(object start)
         this[path] = value;
         Changed?.Invoke();
     }
+
+    /// <summary>The body with a null for each field that was emptied. The API keeps some fields that a body does not name.</summary>
+    public JsonObject Whole()
+    {
+        var whole = Body.DeepClone().AsObject();
+        foreach (var (name, _) in saved)
+        {
+            whole.TryAdd(name, null);
+        }
+
+        return whole;
+    }
+
+    /// <summary>Notes that it is stored as it is now.</summary>
+    public void TakeAsSaved() => saved = Whole();
 
     /// <summary>A field as text; a list with commas.</summary>
     public string Text(string path) => this[path] is JsonArray list ? string.Join(", ", list) : $"{this[path]}";

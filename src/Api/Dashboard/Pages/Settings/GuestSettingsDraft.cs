@@ -5,24 +5,24 @@ using NannyOrleans.Readers;
 namespace NannyOrleans.Api.Dashboard.Pages.Settings;
 
 /// <summary>The guest settings of a scope while a form edits them. An empty text is a field that is left out.</summary>
-internal sealed class GuestSettingsDraft(GuestSettings start)
+public sealed class GuestSettingsDraft(GuestSettings start)
 {
-    public string? GuestAgent { get; set; } = $"{start.GuestAgent}";
+    internal string? GuestAgent { get; set; } = $"{start.GuestAgent}";
 
-    public string? AllowCommands { get; set; } = $"{start.AllowCommands}";
+    internal string? AllowCommands { get; set; } = $"{start.AllowCommands}";
 
-    public string? AskForges { get; set; } = $"{start.AskForges}";
+    internal string? AskForges { get; set; } = $"{start.AskForges}";
 
-    public string? AskRegistries { get; set; } = $"{start.AskRegistries}";
+    internal string? AskRegistries { get; set; } = $"{start.AskRegistries}";
 
-    public List<ApplicationDraft> Applications { get; } = [.. (start.Applications ?? []).Select(known => new ApplicationDraft(known))];
+    internal List<ApplicationDraft> Applications { get; } = [.. (start.Applications ?? []).Select(known => new ApplicationDraft(known))];
 
-    public CommandDraft Before { get; } = new("before", start.Before);
+    internal CommandDraft Before { get; } = new("before", start.Before);
 
-    public CommandDraft After { get; } = new("after", start.After);
+    internal CommandDraft After { get; } = new("after", start.After);
 
     /// <summary>The request's body. The API judges it; only a length of time is read here.</summary>
-    public GuestSettings Read(Dictionary<string, string[]> errors) => new()
+    internal GuestSettings Read(Dictionary<string, string[]> errors) => new()
     {
         GuestAgent = Enum.TryParse<GuestAgentUse>(GuestAgent, out var use) ? use : null,
         AllowCommands = bool.TryParse(AllowCommands, out var allows) ? allows : null,
@@ -35,37 +35,37 @@ internal sealed class GuestSettingsDraft(GuestSettings start)
 }
 
 /// <summary>One application of a <see cref="GuestSettingsDraft"/>.</summary>
-internal sealed class ApplicationDraft(Application? start)
+public sealed class ApplicationDraft(Application? start)
 {
-    public string? Name { get; set; } = start?.Name;
+    internal string? Name { get; set; } = start?.Name;
 
-    public string? VersionCommand { get; set; } = start?.VersionCommand;
+    internal string? VersionCommand { get; set; } = start?.VersionCommand;
 
-    public string? UpdateCommand { get; set; } = start?.UpdateCommand;
+    internal string? UpdateCommand { get; set; } = start?.UpdateCommand;
 
-    public string? Repository { get; set; } = start?.Repository;
+    internal string? Repository { get; set; } = start?.Repository;
 
-    public Application Read() =>
+    internal Application Read() =>
         new(Name ?? string.Empty, VersionCommand ?? string.Empty, UpdateCommand ?? string.Empty) { Repository = Repository };
 }
 
 /// <summary>The command before or after an update, in a <see cref="GuestSettingsDraft"/>.</summary>
-internal sealed class CommandDraft(string when, UpdateCommand? start)
+public sealed class CommandDraft(string when, UpdateCommand? start)
 {
-    public string When => when;
+    internal string When => when;
 
-    public string? Command { get; set; } = start?.Command;
+    internal string? Command { get; set; } = start?.Command;
 
-    public string? Limit { get; set; } = start?.TimeoutSeconds switch
+    internal string? Limit { get; set; } = start?.TimeoutSeconds switch
     {
         null => null,
         { } seconds when seconds % 60 is 0 => FormattableString.Invariant($"{seconds / 60}m"),
         { } seconds => FormattableString.Invariant($"{seconds}s"),
     };
 
-    public string? OnFailure { get; set; } = start?.OnFailure is CommandFailure.Warn ? nameof(CommandFailure.Warn) : string.Empty;
+    internal string? OnFailure { get; set; } = start?.OnFailure is CommandFailure.Warn ? nameof(CommandFailure.Warn) : string.Empty;
 
-    public UpdateCommand? Read(Dictionary<string, string[]> errors)
+    internal UpdateCommand? Read(Dictionary<string, string[]> errors)
     {
         if (string.IsNullOrWhiteSpace(Command))
         {

@@ -1,21 +1,25 @@
-using NannyOrleans.Contracts.Protections;
+using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Targets;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Settings;
 
 /// <summary>Guest settings in sentences.</summary>
 internal static class GuestSettingsWords
 {
-    public static string Title(GuestSettingsView view) => ProtectionScopes.IsWide(view.Scope) ? Title(view.Scope) : view.Name;
+    public static string Title(string scope, string name) => ProtectionScopes.IsWide(scope) ? Title(scope) : name;
+
+    /// <summary>True when a person may change a scope's protection.</summary>
+    public static bool MayOperate(string scope, Rights rights)
+    {
+        var powers = Targets.ClusterOf(scope) is { } cluster ? rights.On(cluster) : rights.Everywhere;
+        return powers.HasFlag(Powers.Operate);
+    }
 
     /// <summary>What a scope sets, without its commands.</summary>
-    public static string Of(GuestSettings settings)
-    {
-        var sentences = Sentences(settings).Select(sentence => sentence.Text).ToArray();
-        return sentences is [] ? "Nothing is set." : string.Join(' ', sentences);
-    }
+    public static string Of(GuestSettings settings) => string.Join(' ', Sentences(settings).Select(sentence => sentence.Text));
 
     /// <summary>What holds for a machine, each with where it comes from.</summary>
     public static IEnumerable<(string Text, string From)> Of(GuestSettingsEffect effect)
