@@ -10,6 +10,7 @@ namespace NannyOrleans.Api.Tests.Schedules;
 public sealed class CoverageTests
 {
     [Fact]
+    [Long] // Domain.Tests has the rules
     public async Task One_answer_and_the_preset_set_all_switches_in_either_order()
     {
         await using var fleet = await Start();
