@@ -4,11 +4,11 @@
 licences_command() {
     need_sdk
     need_packages jq
-    trap 'rm -f docs/dependencies.md.new; end_compiler' EXIT
+    trap 'rm -f docs/development/dependencies.md.new; end_compiler' EXIT
     dotnet restore "$solution" --nologo --verbosity quiet
-    dependencies >docs/dependencies.md.new
-    mv docs/dependencies.md.new docs/dependencies.md
-    say "docs/dependencies.md has $(grep -c '^| [A-Za-z]' docs/dependencies.md) lines"
+    dependencies >docs/development/dependencies.md.new
+    mv docs/development/dependencies.md.new docs/development/dependencies.md
+    say "docs/development/dependencies.md has $(grep -c '^| [A-Za-z]' docs/development/dependencies.md) lines"
 }
 
 free_licences='MIT|Apache-2[.]0|BSD-2-Clause|BSD-3-Clause|PostgreSQL|OFL-1[.]1'
@@ -19,7 +19,7 @@ test_licences="$free_licences|MPL-2[.]0"
 # What makes a client of the REST API in the end-to-end tests, and what that needs.
 generator_lock=tests/EndToEnd.Tests/GeneratedClient/package-lock.json
 
-# docs/dependencies.md as it has to be, by what was restored last.
+# docs/development/dependencies.md as it has to be, by what was restored last.
 dependencies() {
     echo "# Packages and their licences"
     echo

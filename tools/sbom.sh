@@ -76,7 +76,7 @@ nuget_part() {
 # copied_parts PROJECT: the works of others that this repository has a copy of. They are the licence table's rows without a version.
 copied_parts() {
     awk -F ' *[|] *' -v project="$1" '$3 == "-" && $5 == project { sub(/ [(].*/, "", $2); print "data\t" $2 "\t\t" $4 "\t" }' \
-        docs/dependencies.md
+        docs/development/dependencies.md
 }
 
 # Blazor's scripts, which are no library, and the agents that the server gives to hosts.

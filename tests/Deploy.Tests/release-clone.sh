@@ -49,7 +49,8 @@ make_clone() {
 
     cd "$1/clone"
     cp -r "$source"/{nanny,tools,deploy,LICENSE,.gitignore} .
-    cp "$source/docs/dependencies.md" docs/
+    mkdir docs/development
+    cp "$source/docs/development/dependencies.md" docs/development/
     jq -n --arg folder "$1/nuget" '{ packageFolders: { ($folder): {} } }' >src/Api/obj/project.assets.json
     echo '<Version>1.2.3</Version>' >Directory.Build.props
     printf '%s\n\n' '# Changelog' '## 1.3.0 (unreleased)' '- Later.' '## 1.2.3 (2026-01-31)' '### Updates' \
