@@ -11,7 +11,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
     private const int Guest = 600;
     private const string AptGet = "DEBIAN_FRONTEND=noninteractive apt-get -qq -y";
 
-    // The homelab of docs/sizing.md has twenty.
+    // The homelab of docs/large-fleets.md has twenty.
     private static readonly int Containers = int.Parse(Environment.GetEnvironmentVariable("NANNY_PACKAGE_CONTAINERS") ?? "1");
 
     private readonly string url = $"http://127.0.0.1:{Port.Free()}";
@@ -26,7 +26,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         await using var booted = machine = await SystemdMachine.Boot(null, [releases.Shared, .. InnerLab.Shared]);
         await Prepare($"{url};{secure}");
         await MakeItAHost();
-        await The_lines_of_the_readme_lead_to_pending_updates();
+        await Packages_and_the_install_line_lead_to_pending_updates();
         await Further_members_need_no_approval();
         await The_host_moves_to_https_and_keeps_its_registration();
         await The_server_is_upgraded_while_a_container_is_patched();
@@ -110,26 +110,22 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         Assert.Equal("1\n", await machine.Succeed("ls /var/backups/nannyorleans | grep -c before-upgrade")); // of the last try alone
     }
 
-    private async Task The_lines_of_the_readme_lead_to_pending_updates()
+    private async Task Packages_and_the_install_line_lead_to_pending_updates()
     {
         var key = await machine.Succeed($"sha256sum </opt/releases/{Releases.Old}/repo/key.gpg");
-        string[] lines =
-        [
-            .. Releases.Lines
-                .Select(line => line.Split('#')[0].Replace("https://nanny.example.com", url).Replace("FINGERPRINT", key[..64])),
-        ];
-        Assert.Equal(5, lines.Length);
+        var installLine = $"curl -fsSL {url}/install.sh | sh -s -- --key {key[..64]}";
         var clock = Stopwatch.StartNew();
-        var installed = await machine.Succeed($"cd /opt/releases/{Releases.Old} && yes | {lines[1]}");
+        var installed = await machine.Succeed(
+            $"cd /opt/releases/{Releases.Old} && yes | apt install ./repo/nannyorleans_*.deb ./repo/nannyctl_*.deb");
         await SignIn(Password().Match(installed).Groups[1].Value);
-        await Approved(lines[3], Approve);
+        await Approved($"nannyctl login --url {url}", Approve);
         Assert.Contains("Nothing was installed", await machine.Try($"curl -fsSL {url}/install.sh | sh -s -- --key 0123"));
         var said = await Approved(
-            lines[2], code => machine.Succeed($"nannyctl host waiting | grep {code} && nannyctl host approve {code} -y"));
+            installLine, code => machine.Succeed($"nannyctl host waiting | grep {code} && nannyctl host approve {code} -y"));
         Assert.Matches("(?s)Release key: [0-9a-f]{64}.*█.*Registered as agent.*Checking this host", said);
-        await Until(lines[4], "lab-tls");
+        await Until("nannyctl updates", "lab-tls");
         Note($"From nothing to the first pending updates: {clock.Elapsed.TotalSeconds:F0} s");
-        Assert.Contains("Already registered", await machine.Succeed(lines[2]));
+        Assert.Contains("Already registered", await machine.Succeed(installLine));
         await machine.Succeed("zcat /usr/share/man/man1/nannyctl.1.gz | grep -q 'NANNYCTL HOST UPGRADE'");
     }
 

@@ -5,7 +5,7 @@ using CliWrap.Buffered;
 namespace NannyOrleans.EndToEnd.Tests.Packages;
 
 /// <summary>
-/// Two releases of the programs that <c>./nanny test</c> has published, made by the README's line and signed with one key.
+/// Two releases of the programs that <c>./nanny test</c> has published, made by the manual's line and signed with one key.
 /// </summary>
 public sealed partial class Releases : IAsyncLifetime
 {
@@ -13,9 +13,6 @@ public sealed partial class Releases : IAsyncLifetime
     public const string New = "0.1.0-2";
 
     private readonly DataDirectory directory = new();
-
-    /// <summary>The README's lines of installing.</summary>
-    public static string[] Lines { get; } = Block().Match(File.ReadAllText($"{Checkout}/README.md")).Groups[1].Value.Split('\n');
 
     /// <summary>Where a machine has them: <c>/opt/releases/VERSION/repo</c>.</summary>
     public (string Here, string There) Shared => (directory.PathOf("all"), "/opt/releases");
@@ -30,7 +27,8 @@ public sealed partial class Releases : IAsyncLifetime
             var place = Directory.CreateDirectory($"{Shared.Here}/{version}").FullName;
             File.CreateSymbolicLink($"{place}/nanny", $"{Checkout}/nanny");
             File.CreateSymbolicLink($"{place}/release.key", directory.PathOf("release.key"));
-            var line = $"NANNY_COMPRESSOR=none {Lines[0].Split('#')[0]} --version {version} --programs '{Checkout}/artifacts'";
+            var ofManual = PackageLine().Match(await File.ReadAllTextAsync($"{Checkout}/docs/install.md")).Value;
+            var line = $"NANNY_COMPRESSOR=none {ofManual} --version {version} --programs '{Checkout}/artifacts'";
             await Cli.Wrap("sh").WithArguments(["-c", line]).WithWorkingDirectory(place).ExecuteBufferedAsync();
         }
     }
@@ -41,6 +39,6 @@ public sealed partial class Releases : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    [GeneratedRegex("## Install it.*?```sh\n(.*?)\n```", RegexOptions.Singleline)]
-    private static partial Regex Block();
+    [GeneratedRegex("^[.]/nanny package [^#\n]*", RegexOptions.Multiline)]
+    private static partial Regex PackageLine();
 }
