@@ -1,28 +1,47 @@
 namespace NannyOrleans.Ctl;
 
-/// <summary>What the program's exit code says.</summary>
+/// <summary>What the program's exit code says. The reference shows these comments; the remarks name the commands that differ.</summary>
 internal static class ExitCodes
 {
-    /// <summary>All that was asked for was done.</summary>
+    /// <summary>Done.</summary>
+    /// <remarks>
+    /// <c>cve</c>: no machine is affected. <c>packages</c>: the answer is complete, and no machine has a lower version than you named.
+    /// <c>apply --dry-run</c>: the file is right.
+    /// </remarks>
     public const int Done = 0;
 
-    /// <summary>Nothing of it was done: a refusal, a failure, a server that does not answer.</summary>
+    /// <summary>Failed or refused, or the server does not answer.</summary>
+    /// <remarks>
+    /// <c>diagnose</c>: there is a problem. <c>apply</c>: the file is wrong, and nothing was changed. <c>rollback</c>: also when the guest
+    /// still fails its probes.
+    /// </remarks>
     public const int Failed = 1;
 
-    /// <summary>Wrong usage, or a value that this program or the server does not take. Nothing was changed.</summary>
+    /// <summary>Wrong usage, or a value that <c>nannyctl</c> or the server does not accept. Nothing was changed.</summary>
+    /// <remarks><c>apply</c>: also when the file can't be opened.</remarks>
     public const int Usage = 2;
 
-    /// <summary>Some of it was not done: a machine failed or was skipped, a rolling update halted, a machine is not compliant.</summary>
-    /// <remarks>Of <c>cve</c>: a machine is affected. Of <c>upgrade-check</c>: a host has failures.</remarks>
+    /// <summary>Partly done: a machine has failed or was skipped, or a rolling update has halted.</summary>
+    /// <remarks>
+    /// <c>compliance status</c>: a machine is not compliant. <c>cve</c>: a machine is affected, also with an accepted risk.
+    /// <c>upgrade-check</c>: a host has failures. <c>packages</c>: a machine has a lower version or is not known, or the answer is too
+    /// long. <c>apply</c>: only a part was stored.
+    /// </remarks>
     public const int NotAll = 3;
 
-    /// <summary>Of <c>cve</c>: no machine is known to be affected, but one may be. Of <c>upgrade-check</c>: a host has no result.</summary>
+    /// <summary>Not known.</summary>
+    /// <remarks>
+    /// <c>cve</c>: no machine is known to be affected, but one may be. <c>upgrade-check</c>: no failure is known, but a host has no result.
+    /// </remarks>
     public const int NotKnown = 4;
 
-    /// <summary>Of <c>release-upgrade</c>: nothing has failed, but an obstacle or a hold blocks a container's upgrade.</summary>
+    /// <summary>Blocked.</summary>
+    /// <remarks>
+    /// <c>release-upgrade</c>: nothing has failed, but an obstacle or a hold blocks an upgrade, or a rehearsal is only partial.
+    /// </remarks>
     public const int Blocked = 5;
 
-    /// <summary>A person ended the watching, not what is watched: 128 and SIGINT.</summary>
+    /// <summary>You stopped watching, with Ctrl+C. Work that has started goes on.</summary>
     public const int Left = 130;
 
     /// <summary>The code for so many things of which so many were done.</summary>

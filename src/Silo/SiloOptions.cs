@@ -13,8 +13,8 @@ public sealed class SiloOptions
     public const string Section = "Silo";
 
     /// <summary>
-    /// The connection string of the PostgreSQL database that all processes of this installation share; a password is better kept in the file that
-    /// its <c>Passfile</c> names. Default empty: SQLite files in <see cref="DataDirectory"/>, for one process.
+    /// A connection string. All processes with the same one form one installation. A password is better kept in the file that its
+    /// <c>Passfile</c> names. Without this setting, one process keeps the data in SQLite files.
     /// </summary>
     [Setting(SettingForm.Connection)]
     public string Postgres { get; set; } = string.Empty;
@@ -22,59 +22,63 @@ public sealed class SiloOptions
     /// <summary>Whether the data lies in PostgreSQL.</summary>
     public bool OnPostgres => Postgres.Length > 0;
 
-    /// <summary>The directory of keys and of SQLite files; made with mode 0700 when absent. Default <c>data</c> below the working directory.</summary>
+    /// <summary>
+    /// The directory for the keys and, without PostgreSQL, the databases. It is made with mode 0700. A relative path begins in the working
+    /// directory.
+    /// </summary>
     [Required]
     public string DataDirectory { get; set; } = "data";
 
     /// <summary>
-    /// Whether the Api process hosts a silo itself. Default true; false: it is a client of the silos that the database names, or without one of
-    /// that at <see cref="GatewayPort"/>.
+    /// With <c>false</c>, this API process uses separate <c>nanny-silo</c> processes. It finds them in PostgreSQL. Without PostgreSQL it
+    /// uses the one on this machine.
     /// </summary>
     public bool Embedded { get; set; } = true;
 
     /// <summary>
-    /// The address, or a name that stands for one, that other silos and clients reach this silo at; it listens there alone. Default 127.0.0.1.
-    /// Another only with PostgreSQL. Only who has the installation's <c>silo-tls.pem</c> is listened to.
+    /// With PostgreSQL: the address or name at which other processes reach this silo. It listens only there, and only to those who have the
+    /// installation's <c>silo-tls.pem</c>.
     /// </summary>
     [Required]
     [Setting(SettingForm.Word)]
     public string Address { get; set; } = "127.0.0.1";
 
-    /// <summary>The port silos talk on. Default 11111; 0 to 65535, 0 takes a free one.</summary>
+    /// <summary>The port on which silos talk to each other. With 0 the silo takes a free one.</summary>
     [Range(0, 65535)]
     public int Port { get; set; } = 11111;
 
-    /// <summary>
-    /// The port that clients of a separate silo connect to. Default 30000; 1 to 65535. An embedded silo has no gateway.
-    /// </summary>
+    /// <summary>The port of a separate silo to which API processes connect. An embedded silo has none.</summary>
     [Range(1, 65535)]
     public int GatewayPort { get; set; } = 30000;
 
     /// <summary>
-    /// With PostgreSQL, the seconds that a silo has to answer another's probe. Default 1; 1 to 3, so that a frozen silo is found
-    /// before a call to it times out.
+    /// With PostgreSQL: the seconds in which a silo must answer the other silos. They are few, so that a frozen silo is found before a call
+    /// to it times out. Use the same value in all processes.
     /// </summary>
     [Range(1, 3)]
     public int ProbeSeconds { get; set; } = 1;
 
-    /// <summary>Guest jobs side by side on one host. Default 4; 1 to 64.</summary>
+    /// <summary>How many guests of one host are updated at the same time.</summary>
     [Range(1, 64)]
     public int GuestJobsAtOnce { get; set; } = 4;
 
     /// <summary>
-    /// How often containers' updates are looked for without anybody asking: <c>daily</c> (the default), <c>weekly</c>, or <c>off</c>; also
-    /// with hours of the server's time, such as <c>daily 22:00-06:00</c>.
+    /// How often hosts, running containers and other machines are checked for updates: <c>daily</c>, <c>weekly</c> or <c>off</c>. You can
+    /// add hours in the server's time zone: <c>daily 22:00-06:00</c>. A new, updated or restarted container is checked soon, also outside
+    /// these hours.
     /// </summary>
     [Required]
     [Setting(SettingForm.Word)]
     [RegularExpression(CheckRhythm.Pattern, ErrorMessage = "It must be off, daily or weekly, also with hours: daily 22:00-06:00.")]
     public string UpdateChecks { get; set; } = "daily";
 
-    /// <summary>Seconds between looks for alerts, and between tries to send; a large fleet is looked at less often.</summary>
+    /// <summary>
+    /// Every so many seconds, the server searches for alerts and tries to send them. A large fleet is searched less often.
+    /// </summary>
     [Range(1, 3600)]
     public int AlertSeconds { get; set; } = 15;
 
-    /// <summary>Days that an ended operation, what it printed, and an ended campaign are kept. Default 400, so that last year's can be looked at; 1 to 36500.</summary>
+    /// <summary>How many days ended tasks with their output, and ended rolling updates, are kept.</summary>
     [Range(1, 36500)]
     public int OperationDays { get; set; } = 400;
 

@@ -5,26 +5,46 @@ using YamlDotNet.Core.Events;
 
 namespace NannyOrleans.Agent.Configuration;
 
-/// <summary>The agent's configuration file. A value that is left blank is as good as absent.</summary>
-/// <param name="ApiUrls"><c>api_url</c>: the server, http or https; or several of one installation, as a list or parted by commas or spaces.</param>
-/// <param name="ProxmoxMode"><c>proxmox_mode</c>; null when absent: look whether this is a Proxmox VE host.</param>
-/// <param name="GuestDiscoveryInterval"><c>guest_discovery_interval</c>, in seconds or with a unit: 10 s to a day, 300 s when absent.</param>
-/// <param name="MetricsInterval"><c>metrics_interval</c>, in seconds or with a unit: 5 s to an hour, 30 s when absent.</param>
+/// <summary>The agent's configuration file. A value that is left blank is as good as absent. What is to be detected is null.</summary>
+/// <setting name="api_url" default="none, it is required">
+/// The server's address, with http or https. It can name several servers of one installation, as a list or separated by commas. The agents
+/// spread over them, and try the next when one fails. When you change this list, keep one old address in it, or register the host again. A
+/// change from <c>http://</c> to <c>https://</c> with the same host name needs neither.
+/// </setting>
+/// <setting name="proxmox_mode" default="detected"><c>true</c> or <c>false</c>: whether this machine is a Proxmox VE host.</setting>
+/// <setting name="guest_discovery_interval" default="`300`">
+/// How often the guests are read: seconds, or a time such as <c>5m</c>. From 10 seconds to one day.
+/// </setting>
+/// <setting name="metrics_interval" default="`30`">
+/// How often load and memory are reported: seconds, or a time such as <c>1m</c>. From 5 seconds to one hour.
+/// </setting>
 internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode, TimeSpan GuestDiscoveryInterval, TimeSpan MetricsInterval)
 {
-    /// <summary><c>container_probe</c>: <c>lxc-attach</c>, also when absent, or <c>pct</c>.</summary>
+    /// <setting name="container_probe" default="`lxc-attach`">
+    /// How the agent reads a container's operating system. <c>pct</c> uses <c>pct exec</c>, which costs far more.
+    /// </setting>
     public ContainerProbe ContainerProbe { get; init; }
 
-    /// <summary><c>custom_scripts</c>: whether scripts that the server's administrators added may run here; false when absent.</summary>
+    /// <setting name="custom_scripts" default="`false`">
+    /// Whether this host runs update scripts and probe commands that the server's administrators have added.
+    /// </setting>
     public bool CustomScripts { get; init; }
 
-    /// <summary><c>update_commands</c>: whether unsigned commands and helper scripts may run in guests; false when absent.</summary>
+    /// <setting name="update_commands" default="`false`">
+    /// Whether unsigned commands may run as root in this host's guests, or on this machine: helper scripts, update commands of
+    /// applications, and commands before and after an update. <c>nannyagent set</c> writes it for you.
+    /// </setting>
     public bool UpdateCommands { get; init; }
 
-    /// <summary><c>watch_only</c>: whether all that changes a machine is refused; false when absent. It can't be left blank.</summary>
+    /// <setting name="watch_only" default="`false`">
+    /// Whether this host only reports and checks, and refuses all that changes a machine. It can't be left blank. <c>nannyagent set</c>
+    /// writes it for you.
+    /// </setting>
     public bool WatchOnly { get; init; }
 
-    /// <summary><c>mail_without_server</c>: whether root is mailed after a day without a server; null when absent.</summary>
+    /// <setting name="mail_without_server" default="`true` on a Proxmox VE host, else `false`">
+    /// Whether root gets a mail after a day without a server.
+    /// </setting>
     public bool? MailWithoutServer { get; init; }
 
     /// <summary>Where it is unless said otherwise.</summary>

@@ -5,7 +5,7 @@ namespace NannyOrleans.Api.Accounts;
 /// <summary>What people may do to each other's work. Section <c>Access</c>.</summary>
 internal sealed class AccessOptions
 {
-    /// <summary>Whether who has started a campaign can't approve its reboots, whatever roles he has. Default false: a homelab has one person.</summary>
+    /// <summary>With <c>true</c>, the person who has started a rolling update can't approve its restarts.</summary>
     public bool SeparationOfDuties { get; set; }
 
     /// <summary>Reads the section.</summary>

@@ -14,7 +14,9 @@ namespace NannyOrleans.Api.Accounts;
 /// <summary>Makes what must be there: our own clients and the first administrator.</summary>
 internal sealed partial class AccountsStart(IServiceScopeFactory scopes, IConfiguration configuration, ILogger<AccountsStart> logger, NpgsqlDataSource? postgres = null) : IHostedService
 {
-    /// <summary>The environment variable (less its prefix) with the first administrator's password.</summary>
+    /// <setting name="NANNY_ADMIN_PASSWORD" default="generated">
+    /// The password of the first administrator, 12 characters or more. It is read only at the first start.
+    /// </setting>
     private const string PasswordKey = "ADMIN_PASSWORD";
 
     /// <summary>The configured password of the first administrator; null or empty when one is to be made.</summary>

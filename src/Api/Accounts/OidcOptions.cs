@@ -8,22 +8,25 @@ namespace NannyOrleans.Api.Accounts;
 /// <summary>Signing in at another provider by OpenID Connect. Section <c>Oidc</c>.</summary>
 internal sealed class OidcOptions
 {
-    /// <summary>The provider's address, whose configuration lies below it. Empty (the default): there is none. It must be https, other than on this machine.</summary>
+    /// <summary>The address of a provider for the sign-in with OpenID Connect. It must be https, except on this machine.</summary>
     public string Authority { get; set; } = string.Empty;
 
-    /// <summary>What this server is called there.</summary>
+    /// <summary>The id that this server has at the provider.</summary>
     public string ClientId { get; set; } = string.Empty;
 
-    /// <summary>What it proves that with; empty for a public client, which PKCE protects alone.</summary>
+    /// <summary>The secret of that id. It is empty for a public client, which PKCE protects alone.</summary>
     public string ClientSecret { get; set; } = string.Empty;
 
     /// <summary>
-    /// The claim that names a person's groups or roles there. Empty (the default): an administrator grants roles here. Otherwise <see cref="Roles"/> decides,
-    /// anew with each sign-in, and what was granted here is taken away.
+    /// The claim that has a person's groups. With it, the groups decide the roles at each sign-in, and roles that were granted here are
+    /// removed. Without it, an administrator grants roles here.
     /// </summary>
     public string RoleClaim { get; set; } = string.Empty;
 
-    /// <summary>From a value of that claim to a role: <c>operator</c>, or <c>operator@c0123456789abcdef</c> for one cluster.</summary>
+    /// <summary>
+    /// The role of each group of that claim: <c>operator</c>, or <c>operator@c0123456789abcdef</c> for one cluster. <c>GET
+    /// /api/clusters</c> has the clusters' ids.
+    /// </summary>
     [Setting(SettingForm.Word)]
     public IReadOnlyDictionary<string, string> Roles { get; set; } = new Dictionary<string, string>();
 

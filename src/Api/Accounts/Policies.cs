@@ -53,6 +53,26 @@ internal static class Policies
     public static TBuilder NeedsEverywhere<TBuilder>(this TBuilder endpoint, Powers permission)
         where TBuilder : IEndpointConventionBuilder => endpoint.RequireAuthorization(Of(new PermissionRequirement(permission, true)));
 
+    /// <summary>Says who may call an endpoint, from its metadata.</summary>
+    public static string InWords(IList<object> metadata)
+    {
+        if (metadata.OfType<IAllowAnonymous>().Any())
+        {
+            return "none";
+        }
+
+        var permissions = metadata.OfType<AuthorizationPolicy>().SelectMany(policy => policy.Requirements).OfType<PermissionRequirement>()
+            .Select(needed => $"{needed.Permission}".ToLowerInvariant() + (needed.Everywhere ? " for all clusters" : string.Empty));
+        var callers = metadata.OfType<IAuthorizeData>().Select(named => named.Policy).OfType<string>().Select(policy => policy switch
+        {
+            Person => "any person's token",
+            SignedIn => "a person's own sign-in, not a program's token",
+            Agent => "an agent's token",
+            _ => policy,
+        });
+        return string.Join(", and ", permissions.Concat(callers).Distinct().DefaultIfEmpty("administer for all clusters"));
+    }
+
     /// <summary>The node an agent's token is for. A name in a message would let one agent speak for another.</summary>
     public static NodeKey NodeKey(this ClaimsPrincipal agent) => Domain.Nodes.NodeKey.Parse(agent.GetClaim(AgentClaims.Node)!);
 

@@ -26,7 +26,7 @@ internal sealed record AgentListRequest
     [FromQuery(Name = "sort")]
     public string? Sort { get; init; }
 
-    /// <summary>Which page, from 1. Without it and <see cref="PerPage"/> all rows are answered, as the guide's examples expect.</summary>
+    /// <summary>Which page, from 1. Without it and <see cref="PerPage"/> all rows are answered.</summary>
     [Description("The page, from 1. The Link header has the other pages. Without page and per_page, all rows are returned.")]
     [FromQuery(Name = "page")]
     public string? Page { get; init; }

@@ -16,7 +16,9 @@ internal static class AuditEndpoints
             .WithSummary("List the audit log, newest first: who did what to which thing, when, from where, and with what result.")
             .Produces<IEnumerable<AuditView>>().ProducesValidationProblem();
         audit.MapGet("/export", Export).WithName("ExportAudit")
-            .WithSummary("Export the audit log of a period, oldest first, with sequence numbers and hashes: ndjson or csv.")
+            .WithSummary(
+                "Export the audit log of a period, oldest first, with sequence numbers and hashes: ndjson or csv. NDJSON has the exact "
+                + "texts. CSV puts an apostrophe before a formula, and has ? for a control character.")
             .Produces<AuditView>(StatusCodes.Status200OK, AuditExport.NdJson, AuditExport.Csv).ProducesValidationProblem();
     }
 

@@ -29,7 +29,9 @@ internal static class ConfigEndpoints
         config.MapPost("/plan", Plan).Needs(Powers.Operate).ThatChangesNothing().WithName("PlanConfig")
             .WithSummary("List what is wrong with a document, and what applying it would change. Changes nothing.");
         config.MapPost("/apply", Apply).Needs(Powers.Operate).WithName("ApplyConfig")
-            .WithSummary("Apply a document, unless anything in it is wrong. Call again while done is less than the number of changes.");
+            .WithSummary(
+                "Apply a document, unless anything in it is wrong. Call again while done is less than the number of changes. A call "
+                + "writes for 15 seconds at most.");
     }
 
     internal static async Task<Results<Ok<ConfigExport>, ValidationProblem>> Export(

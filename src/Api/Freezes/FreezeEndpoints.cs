@@ -28,7 +28,9 @@ internal static class FreezeEndpoints
         freezes.MapPost("/", Add).Needs(Powers.Operate).WithName("AddFreeze")
             .WithSummary("Create a freeze, unless its name is taken.");
         freezes.MapPut("/{name}", Put).Needs(Powers.Operate).WithName("PutFreeze")
-            .WithSummary("Create or replace a freeze: a range of days, an .ics file, or the address of one.");
+            .WithSummary(
+                "Create or replace a freeze: a range of days, an .ics file, or the address of one. A file or address is never returned. "
+                + "To keep it, send no from, until, calendar or url, and keep the time zone.");
         freezes.MapDelete("/{name}", Remove).Needs(Powers.Operate).WithName("DeleteFreeze")
             .WithSummary("Delete a freeze. Windows that it has skipped are not caught up.");
     }

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
+using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Agents;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Domain.Campaigns;
@@ -39,6 +40,7 @@ internal static class ApiDocument
         .AddSchemaTransformer(KeepTimeFormat)
         .AddOperationTransformer(AddProblem)
         .AddOperationTransformer(AskForJson)
+        .AddOperationTransformer(NamePermission)
         .AddDocumentTransformer(Introduce));
 
     private static OpenApiOptions KeepReleasedNames(this OpenApiOptions document)
@@ -91,6 +93,13 @@ internal static class ApiDocument
     {
         operation.RequestBody?.Content?.Remove("*/*");
         operation.RequestBody?.Description = null; // the generator has that of another parameter there; what a body is, its schema says
+        return Task.CompletedTask;
+    }
+
+    private static Task NamePermission(OpenApiOperation operation, OpenApiOperationTransformerContext context, CancellationToken _)
+    {
+        var permission = Policies.InWords(context.Description.ActionDescriptor.EndpointMetadata);
+        operation.AddExtension("x-permission", new JsonNodeExtension(permission));
         return Task.CompletedTask;
     }
 

@@ -10,7 +10,9 @@ namespace NannyOrleans.Api.Hosting;
 /// <summary>The names and addresses that the server's own certificate is for, each in one spelling.</summary>
 internal static partial class OwnNames
 {
-    /// <summary>The setting: more names and addresses, with commas between them.</summary>
+    /// <setting name="NANNY_Tls__Names" default="none">
+    /// More host names and IP addresses for the certificate of the own authority, separated by commas.
+    /// </setting>
     public const string Setting = "Tls:Names";
 
     private const string HostsFile = "/etc/hosts";

@@ -7,13 +7,15 @@ namespace NannyOrleans.Api.Http;
 /// <summary>How much one caller may ask. Section <c>Limits</c>.</summary>
 internal sealed class LimitOptions
 {
-    /// <summary>Requests of <c>/api</c> a second for each person and each agent, with ten times as many at once. Default 100; 1 to 1,000,000.</summary>
+    /// <summary>
+    /// Requests to <c>/api</c> for each caller. A burst may be ten times as large. Further requests get 429 with <c>Retry-After</c>.
+    /// </summary>
     [Range(1, 1_000_000)]
     public int RequestsPerSecond { get; set; } = 100;
 
     /// <summary>
-    /// Device codes and requests of the page that approves them, a minute for each address, with twice as many at once; for all addresses together
-    /// ten times that. Default 60; 1 to 1,000,000. For hosts that are registered by the hundred behind one address: more.
+    /// Requests for registration codes and for their page, from each address. A burst may be twice as large. All addresses together get ten
+    /// times this number. Raise it to register hundreds of hosts.
     /// </summary>
     [Range(1, 1_000_000)]
     public int RegistrationsPerMinute { get; set; } = 60;

@@ -12,10 +12,15 @@ namespace NannyOrleans.Api.Http;
 /// </summary>
 internal sealed partial class TlsFiles
 {
-    /// <summary>The setting: the file of the certificate, with those that lead to its root after it.</summary>
+    /// <setting name="NANNY_Tls__CertificateFile" default="none">
+    /// Your own certificate with its chain, in a PEM file. <c>NANNY_urls</c> needs an <c>https://</c> address, such as
+    /// <c>https://*:8443</c>. A renewed certificate is used within seconds. Clients need TLS 1.2 or later.
+    /// </setting>
     public const string CertificateSetting = "Tls:CertificateFile";
 
-    /// <summary>The setting: the file of its private key, without a password.</summary>
+    /// <setting name="NANNY_Tls__KeyFile" default="none">
+    /// The key of that certificate, in a PEM file without a password. A key that other users can read is refused.
+    /// </setting>
     public const string KeySetting = "Tls:KeyFile";
 
     /// <summary>By content: of a link to a link to a file, as Kubernetes has them, no time says that it is another one.</summary>

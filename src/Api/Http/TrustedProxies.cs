@@ -8,7 +8,10 @@ namespace NannyOrleans.Api.Http;
 /// <summary>Whose word counts for who asks and by which address people know this server: <c>X-Forwarded-For</c>, <c>-Proto</c>, <c>-Host</c>, <c>-Prefix</c>.</summary>
 internal static class TrustedProxies
 {
-    /// <summary>The setting: addresses and networks with commas between, such as <c>10.0.0.5, 10.1.0.0/16</c>. A proxy on this machine is always trusted.</summary>
+    /// <setting name="NANNY_Api__TrustedProxies" default="none">
+    /// Proxies on other machines whose <c>X-Forwarded-*</c> headers are trusted: addresses or networks, separated by commas. The server's
+    /// own machine is always trusted.
+    /// </setting>
     public const string Setting = "Api:TrustedProxies";
 
     public static void AddTrustedProxies(this IServiceCollection services, IConfiguration configuration)

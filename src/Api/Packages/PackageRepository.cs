@@ -11,6 +11,9 @@ namespace NannyOrleans.Api.Packages;
 /// <summary>The signed apt repository that hosts take their agents from. Anybody may read it; this server can't sign for it.</summary>
 internal sealed partial class PackageRepository(string directory)
 {
+    /// <setting name="NANNY_Packages__Directory" default="the agents in the server's package">
+    /// A signed repository to offer at <c>/packages</c>.
+    /// </setting>
     private const string Setting = "Packages:Directory";
 
     /// <summary>The SHA-256 of the release's public key; null when there is no repository.</summary>

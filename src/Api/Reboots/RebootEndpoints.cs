@@ -21,7 +21,9 @@ internal static class RebootEndpoints
     {
         var reboots = routes.MapGroup("/api/reboots").WithTags("Reboots");
         reboots.MapPost("/", Start).Needs(Powers.Operate).WithName("StartReboot")
-            .WithSummary("Restart a host, guest or machine. Waits while packages are being changed there.");
+            .WithSummary(
+                "Restart a host, guest or machine. Waits while packages are being changed there. If a condition is not met, the answer "
+                + "is 409 cluster-not-ready, and gates lists the conditions.");
         reboots.MapGet("/", List).Needs(Powers.View).WithName("ListReboots")
             .WithSummary("List restarts, running and ended, newest first, 100 a page. The total is in X-Total-Count.")
             .Produces<IEnumerable<RebootView>>().ProducesValidationProblem();

@@ -16,7 +16,9 @@ internal static class ServiceRestartEndpoints
 {
     public static void MapServiceRestarts(this IEndpointRouteBuilder routes) =>
         routes.MapPost("/api/service-restarts", Start).WithTags("Reboots").Needs(Powers.Operate).WithName("RestartServices")
-            .WithSummary("Restart the services that run old code in a guest or machine; or in many, which answers a batch.")
+            .WithSummary(
+                "Restart the services that run old code in a guest or machine; or in many, which answers a batch. Read and cancel its "
+                + "task under /api/patches.")
             .AnswersOneOf(StatusCodes.Status202Accepted, typeof(PatchView), typeof(BatchView));
 
     internal static async Task<Results<Accepted<PatchView>, Accepted<BatchView>, ValidationProblem, ProblemHttpResult>> Start(

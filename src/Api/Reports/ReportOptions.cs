@@ -6,7 +6,7 @@ namespace NannyOrleans.Api.Reports;
 /// <summary>What reports say of the installation. Section <c>Reports</c>.</summary>
 internal sealed class ReportOptions
 {
-    /// <summary>Whose fleet it is. Default: the address at which the server was asked.</summary>
+    /// <summary>The name on a compliance report, such as <c>Example Ltd</c>. Without it, the report has the server's address.</summary>
     [Setting(SettingForm.Text)]
     public string? Organisation { get; set; }
 

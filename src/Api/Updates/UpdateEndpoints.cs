@@ -15,7 +15,9 @@ internal static class UpdateEndpoints
     {
         var updates = routes.MapGroup("/api/updates").Needs(Powers.View).WithTags("Updates");
         updates.MapGet("/", List).WithName("ListUpdates")
-            .WithSummary("List pending updates, machine by machine, security updates and the oldest first, 100 a page. The total is in X-Total-Count.")
+            .WithSummary(
+                "List pending updates, machine by machine, security updates and the oldest first, 100 a page. The total is in "
+                + "X-Total-Count. An empty list can also mean that nothing was checked: read update_status of the machines.")
             .Produces<IEnumerable<PendingUpdate>>().ProducesValidationProblem();
         updates.MapGet("/packages", Packages).WithName("ListUpdatePackages")
             .WithSummary("List packages with pending updates and how many machines lack each, security updates first, 100 a page. The total is in X-Total-Count.")

@@ -9,7 +9,7 @@ using NannyOrleans.Readers;
 
 namespace NannyOrleans.Contracts.Campaigns;
 
-/// <summary>What <c>POST /api/clusters/{id}/campaigns</c> and its <c>/plan</c> take; the fields of <see cref="CampaignOrder"/>.</summary>
+/// <summary>What <c>POST /api/clusters/{id}/campaigns</c> and its <c>/plan</c> take.</summary>
 /// <param name="Mode"><c>dry-run</c> or <c>apply</c>.</param>
 public record CampaignRequest(string? Mode) : IAudited
 {
@@ -311,7 +311,7 @@ public record CampaignRequest(string? Mode) : IAudited
     }
 }
 
-/// <summary>How long steps may take, in seconds; what is absent is as usual (<see cref="StepLimits"/>).</summary>
+/// <summary>How long steps may take, in seconds; what is absent has its default.</summary>
 public sealed record StepLimitsRequest
 {
     /// <inheritdoc cref="StepLimits.GateSeconds"/>

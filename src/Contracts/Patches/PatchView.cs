@@ -12,7 +12,7 @@ using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Contracts.Patches;
 
-/// <summary>An operation as shown: the guide's fields, and the packages with their versions.</summary>
+/// <summary>A check or an installation, with its packages and their versions.</summary>
 public sealed record PatchView : PatchOptions
 {
     /// <summary>One that a page has read.</summary>

@@ -8,7 +8,7 @@ namespace NannyOrleans.Contracts.Scripts;
 
 /// <summary>What <c>POST /api/scripts</c> takes.</summary>
 /// <param name="Name">Its file name, such as <c>my-debian.sh</c>.</param>
-/// <param name="PlatformFamily">The family it patches; absent where <paramref name="OsId"/> is given.</param>
+/// <param name="PlatformFamily">The family it patches; absent where <c>os_id</c> is given.</param>
 /// <param name="OsId">The distribution it patches that belongs to no family, as os-release's ID, such as <c>gentoo</c>.</param>
 /// <param name="OsVersion">The one version of it, as os-release's VERSION_ID; absent for all.</param>
 /// <param name="Content">Its text.</param>

@@ -8,7 +8,7 @@ using NannyOrleans.Domain.Verdicts;
 namespace NannyOrleans.Domain.Agents;
 
 /// <summary>
-/// A host, guest or machine as the guide's <c>/api/agents</c> lists them, side by side. Fields that do not apply to one kind are absent;
+/// A host, guest or machine as <c>/api/agents</c> lists them, side by side. Fields that do not apply to one kind are absent;
 /// one that applies and is not known is null.
 /// </summary>
 public abstract record AgentRow

@@ -7,7 +7,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Domain.Alerts;
 
 /// <summary>Something that a person should know, from its beginning to its end.</summary>
-/// <param name="Kind">One of <see cref="AlertKind.All"/>.</param>
+/// <param name="Kind">Its kind, such as <c>quorum</c> or <c>patch-failed</c>.</param>
 /// <param name="Severity">How bad it is.</param>
 /// <param name="Key">The same for as long as it is about the same thing.</param>
 /// <param name="Text">What is the matter.</param>

@@ -65,7 +65,7 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
     /// <summary>Whether a node is patched though something is wrong with its package repositories, such as an enterprise one without a subscription.</summary>
     public bool AcceptRepositoryProblems { get; init; }
 
-    /// <summary>The warnings that stop nothing, by the names of <see cref="AcceptedWarnings"/>; null for none.</summary>
+    /// <summary>The warnings that stop nothing, named as in the request; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? AcceptWarnings { get; init; }
 

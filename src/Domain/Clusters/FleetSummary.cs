@@ -9,7 +9,7 @@ namespace NannyOrleans.Domain.Clusters;
 /// <param name="Machines">Hosts, guests and machines outside Proxmox VE that can be updated from here.</param>
 /// <param name="Patches">How far they are patched; null while a part of the servers is of an older release.</param>
 /// <param name="LooksForUpdates">Whether updates are looked for without anybody asking; null while that is not known.</param>
-/// <param name="Tags">The tags there are, by name, the first <see cref="ClusterOverview.MostTags"/>.</param>
+/// <param name="Tags">The tags there are, by name, the first 200.</param>
 public sealed record FleetSummary(
     int Clusters, int Quorate, int? Machines, PatchCounts? Patches, bool? LooksForUpdates, IReadOnlyList<string> Tags)
 {

@@ -85,7 +85,7 @@ public sealed record ClusterOverview(ClusterId Id, string Name, bool? Quorate, s
     public IReadOnlyList<ClusterAlert>? Alerts { get; init; }
 
     /// <summary>
-    /// The tags of its hosts and guests, by name, the first <see cref="MostTags"/>; null from a silo of an older release.
+    /// The tags of its hosts and guests, by name, the first 200; null from a silo of an older release.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Tags { get; init; }
@@ -359,7 +359,7 @@ public sealed record GuestView(
     /// <summary>The agent inside a VM; null when there is none that is known.</summary>
     public AgentId? Agent { get; init; }
 
-    /// <summary>Whether a VM's QEMU guest agent may be used. <see cref="GuestAgents"/> says for what, and whether it can be.</summary>
+    /// <summary>Whether a VM's QEMU guest agent may be used. Other facts decide for what, and whether it can be.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AgentlessVm { get; init; }
 

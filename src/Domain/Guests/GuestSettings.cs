@@ -75,7 +75,7 @@ public sealed record Application(string Name, string VersionCommand, string Upda
     public string? Repository { get; init; }
 }
 
-/// <summary>The <see cref="GuestSettings"/> that hold for one machine, without the commands: those may have passwords in them.</summary>
+/// <summary>The guest settings that hold for one machine, without the commands: those may have passwords in them.</summary>
 /// <param name="GuestAgent">What may be done through its QEMU guest agent.</param>
 /// <param name="AllowsCommands">Whether the server lets commands run in it. Its agent has a say, too.</param>
 /// <param name="AsksForges">Whether forges are asked for the versions of its applications.</param>

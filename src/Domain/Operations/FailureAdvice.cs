@@ -53,45 +53,66 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
     /// <summary>All of them, by the failure's code.</summary>
     public static readonly IReadOnlyDictionary<string, FailureAdvice> All = new Dictionary<string, FailureAdvice>(StringComparer.Ordinal)
     {
-        ["lock-timeout"] = new("was busy: another package manager was running", "Wait until that has finished."),
+        ["lock-timeout"] = new("was busy: another package manager was running", "Wait until that has finished.")
+        {
+            Note = "The update has waited 5 minutes for the lock.",
+        },
         ["dpkg-interrupted"] = new(
             "has an earlier update that was interrupted", "Install the updates: that repairs it.", FailureHelp.Install),
         ["no-space"] = NoSpace,
-        ["no-temporary-directory"] = NoSpace,
+        ["no-temporary-directory"] = NoSpace with { Note = "`/tmp` can't be used." },
         ["read-only"] = new("has a file system that is mounted read-only",
             "The file system may be damaged. dmesg shows the cause.", FailureHelp.RunChecks),
         ["no-memory"] = NoMemory,
         ["killed"] = NoMemory,
         ["no-repositories"] = new("has no package repository that answers", "Check its package sources, such as /etc/apt/sources.list.",
-            FailureHelp.RunChecks),
+            FailureHelp.RunChecks) { Note = "So its pending updates are not known." },
         ["repository-unreachable"] = new("could not reach its package repository",
             "Usually the repository moved, or the machine has no network, DNS or proxy.", FailureHelp.RunChecks),
         ["repository-changed"] = new("has a repository whose name or release has changed",
             "Read what has changed. Accept it on the machine only if the release stays the same: "
             + "apt-get update --allow-releaseinfo-change."),
         ["release-mismatch"] = new("has a repository of a later release than the installed one, or an unfinished upgrade",
-            "Write the installed release, such as bookworm, in the file that the message names."),
+            "Write the installed release, such as bookworm, in the file that the message names.")
+        {
+            Note = "That happens with `stable` after a new release. An unfinished upgrade is finished when you run it again.",
+        },
         ["repository-inconsistent"] = new("reached its package repository while that was being updated", "Try again in an hour."),
         ["engine-down"] = new(
             "has a container engine that does not answer", "Start the engine. For Docker, journalctl -u docker says why it does not run."),
         ["files-differ"] = new(
             "has a Compose project whose files differ from what runs",
-            "Run docker compose up -d in the project's directory, or undo the change."),
+            "Run docker compose up -d in the project's directory, or undo the change.") { Note = "The other projects were updated." },
         ["unhealthy"] = new(
-            "has a container that is not healthy after its update", "Read the container's log. The task's output names the container."),
+            "has a container that is not healthy after its update", "Read the container's log. The task's output names the container.")
+        {
+            Note = "It has stopped, keeps restarting or fails its health check. Or a job of Compose has failed.",
+        },
         ["registry-unauthorized"] = new(
-            "may not pull an image from its registry", "Sign in there as root: docker login."),
+            "may not pull an image from its registry", "Sign in there as root: docker login.")
+        {
+            Note = "The registry has answered 401 or 403.",
+        },
         ["registry-rate-limited"] = new(
-            "has reached the limit of a registry for pulls", "Try again later, or sign in with docker login for a higher limit."),
+            "has reached the limit of a registry for pulls", "Try again later, or sign in with docker login for a higher limit.")
+        {
+            Note = "The registry has answered 429.",
+        },
         ["registry-no-answer"] = new(
             "can't reach the registry of an image", "Check its network, and the proxy of its container engine."),
         ["image-gone"] = new(
-            "can't get the image that was listed", "Check it for updates again.", FailureHelp.CheckAgain),
+            "can't get the image that was listed", "Check it for updates again.", FailureHelp.CheckAgain)
+        {
+            Note = "The digest is no longer in the registry, or its image was removed after the pull.",
+        },
         ["subscription-required"] = new("uses Proxmox VE's enterprise repository without a subscription",
             "Add the subscription, or use the no-subscription repository."),
         ["clock"] = new("has a wrong clock, or a repository whose data has expired", "Set the clock there: timedatectl."),
         ["signature"] = new(
-            "does not know the key that its repository is signed with", "Install the repository's current key, if you trust it."),
+            "does not know the key that its repository is signed with", "Install the repository's current key, if you trust it.")
+        {
+            Note = "The key may also have expired.",
+        },
         ["broken-dependencies"] = Conflict,
         ["conflict"] = Conflict,
         ["hook-failed"] = new(
@@ -107,7 +128,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["packages-failed"] = new("still lacks some of the updates", "The error details say which updates failed.", FailureHelp.CheckAgain),
         ["security-left-open"] = new("still lacks security updates that can't be installed",
             "The other updates are installed. Read the error details, find out what blocks these, or install all updates.",
-            FailureHelp.CheckAgain),
+            FailureHelp.CheckAgain) { Note = "If a mirror does not offer the fix yet, try again later." },
         ["service-failed"] = new("has a service that did not start again",
             "Find the cause on the machine: journalctl -u NAME. Often its configuration was changed while it ran.", FailureHelp.CheckAgain),
         ["sandbox"] = new("is a container in which pacman's sandbox does not work", "Put DisableSandbox into its /etc/pacman.conf."),
@@ -115,25 +136,44 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             "has other updates now than those that were listed", "Nothing was changed. Review the new list.", FailureHelp.CheckAgain),
         ["no-advisories"] = new("has no repository that says which updates are for security", "Install all updates instead."),
         ["unsupported-option"] = new("has a package manager that does not support this option", "Try again without the option."),
-        ["unsupported"] = new("has no package manager of the expected kind", "Choose its OS family: \"Edit\" on its page."),
+        ["unsupported"] = new("has no package manager of the expected kind", "Choose its OS family: \"Edit\" on its page.")
+        {
+            Note = "In a terminal, `nannyctl edit MACHINE --family FAMILY` sets the family.",
+        },
         ["image-based"] = new(
             "is updated as a whole, not by packages",
-                "Use its own update tool. If it is a container made from an image, create it again from a newer image."),
+                "Use its own update tool. If it is a container made from an image, create it again from a newer image.")
+        {
+            Note = "The setting `update_image` updates the packages of such a container anyway.",
+        },
         ["no-shell"] = new("has no shell, so nothing can be run in it", "Create it again from a newer image."),
         ["unreadable-result"] = Unreadable,
         ["result-lost"] = Unreadable,
         ["command-failed"] = Other,
-        ["timeout"] = new("took too long", "Allow more time, and check its console.", FailureHelp.RunChecks),
-        ["container-not-running"] = new("is stopped", "Start it, or choose \"Start stopped containers for the update\"."),
+        ["timeout"] = new("took too long", "Allow more time, and check its console.", FailureHelp.RunChecks)
+        {
+            Note = "The task ran longer than `timeout_seconds`, or a restarted machine did not come back in time.",
+        },
+        ["container-not-running"] = new("is stopped", "Start it, or choose \"Start stopped containers for the update\".")
+        {
+            Note = "The option for that is `--start-stopped`, or `start_stopped` in the API.",
+        },
         ["vm-not-running"] = new("is stopped", "Start it."),
         ["locked"] = Busy,
         ["ha-moving"] = Busy,
         ["ha-managed"] = new("is managed by HA, so only HA may do that", "Check HA: ha-manager status."),
         ["ha-error"] = new("was given up by HA after failures", "Check HA: ha-manager status."),
         ["template"] = new("is a template, and templates are never updated", "Nothing has to be done."),
-        ["replaced"] = new("is a spare guest that is left over from a restore", "Delete it in Proxmox VE."),
+        ["replaced"] = new("is a spare guest that is left over from a restore", "Delete it in Proxmox VE.")
+        {
+            Note = "It is the old guest, or a copy that failed its probes. To use it instead, stop the other guest, start this one, and "
+                + "remove its tag `nanny-spare-of-N`.",
+        },
         ["number-disputed"] = new("has the same number as a guest on another host",
-            "Give one of them another number. Or register the host that is not in the cluster as a standalone host."),
+            "Give one of them another number. Or register the host that is not in the cluster as a standalone host.")
+        {
+            Note = "Both hosts have the same cluster id.",
+        },
         ["unknown-family"] = NotKnown,
         ["unsupported-system"] = NotKnown,
         ["os-unread"] = new("has not reported its operating system yet", "Try again in a minute."),
@@ -142,7 +182,10 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             "may not ask the registries of its images", "An administrator can switch that on in the guest settings: ask_registries."),
         ["checks-only"] = new(
             "may only be checked through its QEMU guest agent", "Install the agent in it, or allow updates in the guest settings."),
-        ["not-covered"] = new("runs a system that is not updated from here", "Update it with its own tools. Its page says more."),
+        ["not-covered"] = new("runs a system that is not updated from here", "Update it with its own tools. Its page says more.")
+        {
+            Note = "It is a VM with Windows, BSD or an appliance.",
+        },
         ["no-guest-agent"] = new(
             "has its QEMU guest agent switched off",
             "Switch it on in the VM's options in Proxmox VE, and stop and start the VM. Or install the agent in the VM."),
@@ -154,70 +197,119 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["guest-exec-forbidden"] = new(
             "has a QEMU guest agent that is not allowed to run commands",
             "Allow guest-exec in its configuration, or install the agent inside."),
-        ["not-on-node"] = NoAgent,
-        ["unknown-guest"] = NoAgent,
+        ["not-on-node"] = NoAgent with { Note = "No host that reports has this guest." },
+        ["unknown-guest"] = NoAgent with { Note = "No host that reports has this guest." },
         ["no-agent"] = NoAgent,
         ["agent-offline"] = NoAgent,
         ["too-late"] = new("was not reached in time", "Try again once its host reports."),
         ["no-quorum"] = OddHost,
         ["node-unavailable"] = OddHost,
         ["state-unknown"] = OddHost,
-        ["cluster-not-ready"] = new("can't restart now without harm to its cluster or guests", "The failed checks say what to wait for."),
+        ["cluster-not-ready"] = new("can't restart now without harm to its cluster or guests", "The failed checks say what to wait for.")
+        {
+            Note = "A restart would harm quorum, HA or Ceph, or interrupt a Backup Server. `gates` has the conditions.",
+        },
         ["script-refused"] = NoScript,
-        ["script-unavailable"] = NoScript,
-        ["never-ran"] = Cut,
-        ["not-started"] = Cut,
-        ["host-restarted"] = Cut,
+        ["script-unavailable"] = NoScript with { Note = "The host could not download the script." },
+        ["never-ran"] = Cut with { Note = "The agent stopped just before it would have started the task." },
+        ["not-started"] = Cut with { Note = "The task could not be started; the message says why." },
+        ["host-restarted"] = Cut with { Note = "Its host restarted while the task ran." },
         ["interrupted"] = Cut,
         ["no-protection"] = new("was not updated: a snapshot, backup or probe was not possible",
             "On its page, choose a backup or an update without protection. Or remove the cause: nannyctl diagnose shows how."),
         ["commands-not-allowed"] = new("was not updated: commands are not allowed in it",
-            "Allow commands in its guest settings, and set update_commands: true in the agent's configuration."),
+            "Allow commands in its guest settings, and set update_commands: true in the agent's configuration.")
+        {
+            Note = "The guest setting for that is `allow_commands`.",
+        },
         ["watch-only"] = new("was left alone: its agent is set to watch only",
             $"To end that, run \"{WatchOnly.EndLine}\" on the agent's machine."),
         ["command-before-failed"] = new("was not updated",
-            "Read the task's output. Fix the command before the update in the guest settings, or what it has failed at."),
+            "Read the task's output. Fix the command before the update in the guest settings, or what it has failed at.")
+        {
+            Note = "The command before the update has failed or run out of time.",
+        },
         ["command-after-failed"] = new("needs attention",
-            "Read the task's output, and run the command after the update in the guest yourself. What it starts may still be stopped."),
+            "Read the task's output, and run the command after the update in the guest yourself. What it starts may still be stopped.")
+        {
+            Note = "The command after the update has failed or could not run.",
+        },
         ["not-updated"] = new("has an application whose update ended without updating it",
-            "Read the message: it has the cause and the end of the output."),
+            "Read the message: it has the cause and the end of the output.") { Note = "The update ended with exit code 0." },
         ["application-failed"] = new(
             "has an application whose update has failed", "Read the task's output. Run the update by hand in the guest to see more."),
         ["application-needs-person"] = new("has an application whose update asks a question",
-            "Run the update once by hand in the guest, or add the option for yes to its command.", FailureHelp.CheckAgain),
+            "Run the update once by hand in the guest, or add the option for yes to its command.", FailureHelp.CheckAgain)
+        {
+            Note = "A helper script says that with exit code 75.",
+        },
         ["application-needs-resources"] = new(
-            "has fewer cores or less memory than its helper script wants", "Give it what the task's output names."),
+            "has fewer cores or less memory than its helper script wants", "Give it what the task's output names.")
+        {
+            Note = "The script ended with exit code 113.",
+        },
         ["application-disk-full"] = new(
-            "has a disk that is too full for its helper script", "Free space or make the disk larger, until 80 % or less is used."),
+            "has a disk that is too full for its helper script", "Free space or make the disk larger, until 80 % or less is used.")
+        {
+            Note = "The script ended with exit code 114.",
+        },
         ["application-address-changed"] = new("names another helper script than its last check has shown",
-            "Check it for updates, and read the new address before you install.", FailureHelp.CheckAgain),
+            "Check it for updates, and read the new address before you install.", FailureHelp.CheckAgain)
+        {
+            Note = "`/usr/bin/update` has changed. Nothing was run.",
+        },
         ["application-not-checked"] = new(
             "has had no check that shows its helper script", "Check its applications for updates first.", FailureHelp.CheckAgain),
         ["too-many-applications"] = new("has more than 20 applications in its guest settings", "Remove some of them."),
         ["upgrade-blocked"] = new("can't be upgraded to the next release yet",
-            "Nothing was changed. Remove each obstacle as its plan says, and make a new plan.", FailureHelp.CheckAgain),
-        ["no-release-upgrade"] = new("has a release that is not upgraded from here", "Upgrade it by hand, as its distribution describes."),
+            "Nothing was changed. Remove each obstacle as its plan says, and make a new plan.", FailureHelp.CheckAgain)
+        {
+            Note = "An obstacle stands in the way, or the release has changed since the request.",
+        },
+        ["no-release-upgrade"] = new("has a release that is not upgraded from here", "Upgrade it by hand, as its distribution describes.")
+        {
+            Note = "It is a host, a VM, another computer, or a container without Debian 11 or 12. For a host, run `nannyctl "
+                + "upgrade-check` first.",
+        },
         ["no-copy"] = new("could not be copied for a rehearsal",
             "The container was not changed. Remove the cause that the message names, or update it without a rehearsal."),
         ["rehearsal-failed"] = new("has failed the rehearsal on its copy",
-            "The container was not changed. Fix what has failed on the copy, and rehearse again."),
-        ["rehearsal-unsupported"] = new("can't have a rehearsal", "Check it for updates without a rehearsal.", FailureHelp.CheckAgain),
+            "The container was not changed. Fix what has failed on the copy, and rehearse again.")
+        {
+            Note = "To install regardless, use a check without `rehearse` as the plan, or no plan.",
+        },
+        ["rehearsal-unsupported"] = new("can't have a rehearsal", "Check it for updates without a rehearsal.", FailureHelp.CheckAgain)
+        {
+            Note = "It is not a container, or a custom script updates its packages.",
+        },
         ["rolled-back"] = new("was rolled back after a failed update",
             "Find the cause before you install this update again. The machine's page shows whether packages are held.",
-            FailureHelp.CheckAgain),
+            FailureHelp.CheckAgain)
+        {
+            Note = "The suspected packages are held. The task's page and its `evidence` say which probes failed.",
+        },
         ["project-rolled-back"] = new("has a project that was rolled back after a failed update",
             "Find the cause before you update that project again. The machine's page shows which images are held.",
-            FailureHelp.CheckAgain),
+            FailureHelp.CheckAgain) { Note = "The other Compose projects keep their updates." },
         ["probe-failed"] = new("is worse after its update, and was not rolled back",
             "Fix it, or open its page to roll it back or accept its state. Until then schedules skip it.",
-            FailureHelp.CheckAgain),
+            FailureHelp.CheckAgain) { Note = "In a terminal, the choices are `nannyctl rollback` and `nannyctl accept`." },
         ["still-worse"] = new("was skipped, because it is still worse since an earlier update",
             "Fix it, or open its page to roll it back or accept its state.", FailureHelp.CheckAgain),
         ["worse-after-restart"] = new("is worse than before its restart",
             "Fix what the probes found. If an update is the cause, its page offers the snapshot from before.", FailureHelp.RunChecks),
-        ["restart-postponed"] = new("was not restarted this time", "Nothing has to be done. The next run of its schedule tries again."),
-        ["restart-needs-person"] = new("can't be restarted without a person", "Restart it yourself. The message says what it needs."),
-        ["rollback-failed"] = new("could not be rolled back", "Read the error details. Its page offers a backup, if there is one."),
+        ["restart-postponed"] = new("was not restarted this time", "Nothing has to be done. The next run of its schedule tries again.")
+        {
+            Note = "For example, a job runs there.",
+        },
+        ["restart-needs-person"] = new("can't be restarted without a person", "Restart it yourself. The message says what it needs.")
+        {
+            Note = "Something in it would not come back by itself.",
+        },
+        ["rollback-failed"] = new("could not be rolled back", "Read the error details. Its page offers a backup, if there is one.")
+        {
+            Note = "The message says what state the guest is in. After a partial rollback, it has the commands that finish it.",
+        },
         ["wrong-kernel"] = new(
             "does not run the newest or pinned kernel", "Check its boot loader's configuration: proxmox-boot-tool status."),
         ["start-stopped-unsupported"] = new(
@@ -225,9 +317,15 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["invalid-job"] = new("has an agent that is too old for this task", "Upgrade the agent."),
         ["unsupported-job"] = new("has an agent that is too old for this task", "Upgrade the agent."),
         ["would-lose-quorum"] = new(
-            "can't restart a host without losing quorum", "Choose \"update it and do not restart it\", or add a quorum device."),
+            "can't restart a host without losing quorum", "Choose \"update it and do not restart it\", or add a quorum device.")
+        {
+            Note = "In the API, the choice without a restart is `without_quorum: patch-only`.",
+        },
         ["outbox-full"] = new("is on a host that has 1,000 waiting tasks", "Check that its agent runs: systemctl status nannyagent."),
     };
+
+    /// <summary>More about the cause, in Markdown. Only the reference shows it.</summary>
+    public string? Note { get; init; }
 
     /// <summary>The advice for a code. Of one that nobody knows, what always helps.</summary>
     public static FailureAdvice Of(string code) => All.GetValueOrDefault(code, Other);

@@ -18,7 +18,7 @@ public sealed record ProtectionGap(string Id, string Name, string Cause, bool St
     public string Cure => string.Join(" Or: ", Choices.Select(choice => choice.Text));
 }
 
-/// <summary>One way out of a <see cref="ProtectionGap"/>.</summary>
+/// <summary>One choice for a guest that can't have its protection.</summary>
 /// <param name="Code">Which one: <c>backup</c>, <c>snapshot</c>, <c>other-storage</c>, <c>without</c>, or <c>remove-cause</c>.</param>
 /// <param name="Text">The choice as a sentence.</param>
 public sealed record ProtectionChoice(string Code, string Text)

@@ -4,7 +4,7 @@ namespace NannyOrleans.Domain.Verdicts;
 
 /// <summary>How a machine stands in one respect.</summary>
 /// <param name="State">The answer.</param>
-/// <param name="Code">Its cause, for programs; see <see cref="FacetCode"/>.</param>
+/// <param name="Code">Its cause, for programs, such as <c>pending</c>.</param>
 /// <param name="Summary">The same in a few words, such as <c>3 services run old code</c>.</param>
 /// <param name="Reason">Whole sentences with cause and cure; null where the summary says all.</param>
 public sealed record Facet(FacetState State, string Code, string Summary, string? Reason = null)

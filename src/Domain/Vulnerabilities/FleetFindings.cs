@@ -27,7 +27,7 @@ public sealed record FleetFindings(
     public string? WhyUnknown { get; init; }
 }
 
-/// <summary>The sums of <see cref="FleetFindings"/>. A number counts once, on however many machines it is open.</summary>
+/// <summary>The sums of the fleet's vulnerabilities. A number counts once, on however many machines it is open.</summary>
 /// <param name="Exploited">Open vulnerabilities that are known to be exploited.</param>
 /// <param name="Fixable">Holes with a fix that is not installed somewhere, also held and left over ones.</param>
 /// <param name="OldCode">Holes whose fix waits for a restart somewhere.</param>

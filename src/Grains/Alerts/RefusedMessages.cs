@@ -30,7 +30,8 @@ public sealed class RefusedMessages(Instruments instruments) : IHostedService
     public Task StartAsync(CancellationToken cancellationToken)
     {
         instruments.Meter.CreateObservableCounter(
-            "nanny.notifications.refused", Read, "{message}", "Messages that a target has refused: shortened, or passed over.");
+            "nanny.notifications.refused", Read, "{message}",
+            "Messages that a target has refused, by nanny_notification_outcome: shortened or passed-over.");
         return Task.CompletedTask;
     }
 

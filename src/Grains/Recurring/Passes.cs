@@ -24,10 +24,11 @@ public sealed partial class Passes
         this.logger = logger;
         instruments?.Meter.CreateObservableGauge(
             "nanny.pass.age", () => Measure(pass => clock.GetElapsedTime(pass.SucceededAt).TotalSeconds), "s",
-            "The time since background work last succeeded, or since the start of the process.");
+            "For each nanny_pass, a kind of background work: the time since it last succeeded, or since the start of the process.");
         instruments?.Meter.CreateObservableGauge(
-            "nanny.pass.failing", () =>
-                Measure(pass => IsFailing(pass) ? 1 : 0), "{pass}", "1 for background work that keeps failing, or hangs.");
+            "nanny.pass.failing", () => Measure(pass => IsFailing(pass) ? 1 : 0), "{pass}",
+            "For each nanny_pass, a kind of background work: 1 if it has failed for a minute, or hangs. While the pass alerts fails, "
+            + "nanny_alerts is out of date.");
     }
 
     internal TimeProvider Clock { get; }

@@ -48,14 +48,27 @@ public sealed class Instruments
     {
         Meter = meters.Create(MeterName);
         var ends = Enum.GetValues<OperationStatus>().Where(status => status.IsFinal()).Select(Word);
-        sent = Counter("nanny.jobs.sent", "{job}", "Tasks sent to agents; one that is sent again counts again.", KindsOfTasks());
-        ended = Counter("nanny.jobs.ended", "{job}", "Tasks whose end is stored.", Each(OperationStatus, ends, KindsOfTasks()));
-        duration = Meter.CreateHistogram<double>("nanny.operation.duration", "s", "From the request to the stored end, by the server's clock.", advice: new() { HistogramBucketBoundaries = Seconds });
+        sent = Counter(
+            "nanny.jobs.sent", "{job}",
+            "Tasks sent to agents, by nanny_operation_kind and nanny_patch_mode. One that is sent again counts again.",
+            KindsOfTasks());
+        ended = Counter(
+            "nanny.jobs.ended", "{job}",
+            "Tasks whose end is stored, by nanny_operation_kind, nanny_patch_mode and nanny_operation_status. The daily checks for "
+            + "updates have the kind check.",
+            Each(OperationStatus, ends, KindsOfTasks()));
+        duration = Meter.CreateHistogram<double>(
+            "nanny.operation.duration", "s",
+            "The time from a task's request to its stored end, by nanny_operation_kind, nanny_patch_mode and nanny_operation_status. It "
+            + "appears only when a task has ended.",
+            advice: new() { HistogramBucketBoundaries = Seconds });
         campaigns = Counter(
-            "nanny.campaign.changes", "{change}", "Rolling updates that have entered a state; the state halted counts halts.",
+            "nanny.campaign.changes", "{change}",
+            "Rolling updates that have entered a nanny_campaign_state. The state halted counts halts.",
             Each(CampaignState, Words<CampaignStatus>.All.Values));
         messages = Counter(
-            "nanny.hub.messages", "{message}", "Messages of agents, answered.",
+            "nanny.hub.messages", "{message}",
+            "Messages of agents that were answered, by nanny_hub_method and nanny_hub_answer.",
             Each(HubAnswerOf, Words<HubAnswer>.All.Values, Each(HubMethod, HubMethods)));
         unstored = Counter(
             "nanny.history.write.failures", "{write}", "Failed writes of tasks, rolling updates and the audit log.", [default]);

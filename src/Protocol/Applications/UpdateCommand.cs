@@ -12,7 +12,7 @@ public sealed record UpdateCommand(string Command)
     /// <summary>How long it may run where nobody says, in seconds.</summary>
     public const int UsualSeconds = 300;
 
-    /// <summary>How long it may run: 1 to 86400 seconds, else <see cref="UsualSeconds"/>.</summary>
+    /// <summary>How long it may run: 1 to 86400 seconds, else 300.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? TimeoutSeconds { get; init; }
 

@@ -132,7 +132,7 @@ public sealed record HostSeen
     public BootPartitions? BootPartitions { get; init; }
 
     /// <summary>
-    /// The state of each imported ZFS pool, such as <c>ONLINE</c> or <see cref="UnknownPoolState"/>. A pool without a storage is among
+    /// The state of each imported ZFS pool, such as <c>ONLINE</c> or <c>unknown</c>. A pool without a storage is among
     /// them. Null without ZFS, and from an older agent.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -4,7 +4,7 @@ namespace NannyOrleans.Protocol.Protections;
 
 /// <summary>What protection did to a guest or its storage, and a person must know. Its host reports it for as long as it lasts.</summary>
 /// <param name="Vmid">The guest.</param>
-/// <param name="Kind">The kind of its alert: <see cref="Frozen"/> or <see cref="Left"/>.</param>
+/// <param name="Kind">The kind of its alert: <c>guest-frozen</c> or <c>removal-failed</c>.</param>
 /// <param name="About">The snapshot or backup.</param>
 /// <param name="Text">What happened.</param>
 public sealed record ProtectionNote(Vmid Vmid, string Kind, string About, string Text)

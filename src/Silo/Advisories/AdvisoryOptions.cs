@@ -6,6 +6,9 @@ using NannyOrleans.Silo.Settings;
 namespace NannyOrleans.Silo.Advisories;
 
 /// <summary>Where feeds are downloaded, if that is on. An empty address leaves its feed out. Section <c>Advisories</c>.</summary>
+/// <setting name="HTTPS_PROXY" default="none">
+/// The proxy for the downloads of advisories. <c>HTTP_PROXY</c> and <c>NO_PROXY</c> count too.
+/// </setting>
 public sealed class AdvisoryOptions
 {
     private static readonly AdvisoryOptions Publishers = new();
@@ -14,19 +17,27 @@ public sealed class AdvisoryOptions
     private static readonly Uri ExploitedOnGitHub =
         new("https://raw.githubusercontent.com/cisagov/kev-data/main/known_exploited_vulnerabilities.json");
 
-    /// <summary>The JSON of Debian's security tracker.</summary>
+    /// <summary>
+    /// The JSON of Debian's security tracker, or its copy on your mirror. Advisories are downloaded only after an administrator has
+    /// switched that on. An empty address leaves a feed out.
+    /// </summary>
     public string DebianUrl { get; set; } = "https://security-tracker.debian.org/tracker/data/json";
 
-    /// <summary>The archive of Ubuntu's OSV records.</summary>
+    /// <summary>The archive of Ubuntu's OSV records. It is large, and is downloaded only when needed.</summary>
     public string UbuntuUrl { get; set; } = "https://security-metadata.canonical.com/osv/osv-all.tar.xz";
 
-    /// <summary>The directory of Alpine's secdb, which has files such as <c>v3.22/main.json</c>.</summary>
+    /// <summary>The directory that has Alpine's files, such as <c>v3.22/main.json</c>.</summary>
     public string AlpineUrl { get; set; } = "https://secdb.alpinelinux.org";
 
-    /// <summary>CISA's list of what is known to be exploited.</summary>
+    /// <summary>
+    /// CISA's list of what is known to be exploited. With the default, its copy in <c>cisagov/kev-data</c> on GitHub is tried after a
+    /// failure.
+    /// </summary>
     public string ExploitedUrl { get; set; } = "https://www.cisa.gov/sites/default/files/feeds/known_exploited_vulnerabilities.json";
 
-    /// <summary>Whether a file counts however few entries it has. Only for trying things out.</summary>
+    /// <summary>
+    /// With <c>true</c>, a nearly empty file is taken. Use it only for tests: vulnerabilities that the file lacks are not found.
+    /// </summary>
     public bool AllowSmallFiles { get; set; }
 
     /// <summary>Reads and checks the section.</summary>

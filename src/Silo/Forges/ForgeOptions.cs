@@ -8,11 +8,17 @@ public sealed class ForgeOptions
     /// <summary>GitHub's API, or a proxy for it.</summary>
     public string GitHubUrl { get; set; } = "https://api.github.com";
 
-    /// <summary>A token for it, without any permission. Default none: then at most 30 repositories are asked in an hour.</summary>
+    /// <summary>
+    /// A GitHub token without any permission, for the newest versions of applications. Without it the server asks about 30 repositories an
+    /// hour at most.
+    /// </summary>
     [Setting(SettingForm.Token)]
     public string? GitHubToken { get; set; }
 
-    /// <summary>The servers from which helper scripts are read, with commas between them. A guest may name any address.</summary>
+    /// <summary>
+    /// The servers from which the server reads helper scripts, separated by commas. It never runs them, and asks no other server that a
+    /// guest names.
+    /// </summary>
     public string ScriptServers { get; set; } = "https://raw.githubusercontent.com";
 
     /// <summary>Reads and checks the section.</summary>

@@ -7,8 +7,8 @@ namespace NannyOrleans.Silo.Health;
 internal sealed class HealthOptions
 {
     /// <summary>
-    /// Seconds from being told to stop until it does. Meanwhile <c>/readyz</c> says that it stops and all else goes on: behind a balancer as long as
-    /// that takes to notice. Default 0; 0 to 300.
+    /// How long <c>/readyz</c> says "stopping" before the process stops. All else goes on meanwhile. Set it to the time that your load
+    /// balancer needs to notice.
     /// </summary>
     [Range(0, 300)]
     public int StopDelaySeconds { get; set; }

@@ -9,11 +9,13 @@ public sealed class HeartbeatOptions
 {
     private const string Example = "such as https://hc-ping.com/UUID or https://kuma.example.com/api/push/TOKEN";
 
-    /// <summary>The address, as it was pasted. It is a secret. Default none: nothing is called.</summary>
+    /// <summary>
+    /// An address of Healthchecks, Uptime Kuma or a similar monitor. The server calls it while it is healthy. It is a secret.
+    /// </summary>
     [Setting(SettingForm.Token)]
     public string? Url { get; set; }
 
-    /// <summary>Minutes between two calls. Default 5.</summary>
+    /// <summary>The minutes between two calls of the heartbeat's address.</summary>
     [Range(1, 1440)]
     public int Minutes { get; set; } = 5;
 

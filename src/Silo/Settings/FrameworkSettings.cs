@@ -3,9 +3,16 @@ using NannyOrleans.Readers;
 namespace NannyOrleans.Silo.Settings;
 
 /// <summary>Checks the settings that Kestrel, the logger and OpenTelemetry read themselves, before they do.</summary>
+/// <setting name="NANNY_urls" default="`http://*:8090`">
+/// The addresses to listen on, separated by semicolons. Each has an IP address, <c>localhost</c>, or <c>*</c> for all addresses. A host
+/// name opens all addresses too, with a warning. An <c>https://</c> address without a certificate gets the server's own authority. A new
+/// package writes <c>http://*:8090;https://*:8443</c> into the file. Without that line the unit uses <c>http://127.0.0.1:8090</c>, and a
+/// separate <c>nanny-silo</c> uses <c>http://127.0.0.1:8091</c>. <c>ASPNETCORE_URLS</c> is the same setting; <c>NANNY_urls</c> wins.
+/// </setting>
 public static class FrameworkSettings
 {
     /// <summary>The variable that names a collector of traces and metrics.</summary>
+    /// <setting name="OTEL_EXPORTER_OTLP_ENDPOINT" default="none">An OpenTelemetry collector for traces and metrics.</setting>
     public const string OtlpEndpoint = "OTEL_EXPORTER_OTLP_ENDPOINT";
 
     /// <summary>These settings in the one form that the frameworks read rightly.</summary>

@@ -43,22 +43,56 @@ internal sealed partial class FleetSurvey : RecurringService
         this.grains = grains;
         this.databases = databases;
         this.logger = logger;
-        Add("nanny.nodes", "{node}", "Proxmox VE hosts and machines by state; no-agent is unknown.", () => fleet, NodeStatusOf);
-        Add("nanny.clusters", "{cluster}", "Clusters by quorum; unknown also where they could not be asked.", () => fleet, QuorumOf);
-        Add("nanny.verdicts", "{machine}", "Machines that can be updated, by their verdict.", () => fleet, "nanny.verdict");
-        Add("nanny.outbox.jobs", "{job}", "Tasks that have not ended: pending ones wait, running ones are at their agents.",
+        Add(
+            "nanny.nodes", "{node}",
+            "Proxmox VE hosts and machines, by nanny_node_status. Those that are offline do not report; no-agent is unknown.",
+            () => fleet, NodeStatusOf);
+        Add(
+            "nanny.clusters", "{cluster}",
+            "Clusters, by nanny_cluster_quorum: quorate, lost, standalone or unknown. It is unknown also where they could not be asked.",
+            () => fleet, QuorumOf);
+        Add(
+            "nanny.verdicts", "{machine}",
+            "Machines that can be updated, by their nanny_verdict.",
+            () => fleet, "nanny.verdict");
+        Add(
+            "nanny.outbox.jobs", "{job}",
+            "Tasks that have not ended, by nanny_operation_kind and nanny_operation_status. Pending ones wait, running ones are at their "
+            + "agents.",
             () => work, Instruments.OperationKind, Instruments.OperationStatus);
         Add("nanny.outbox.oldest.age", "s", "How long the oldest pending task has waited; 0 when none is pending.", () => work);
-        Add("nanny.campaigns", "{campaign}", "Rolling updates that have not ended, by state.", () => work, Instruments.CampaignState);
+        Add(
+            "nanny.campaigns", "{campaign}",
+            "Rolling updates that have not ended, by nanny_campaign_state, such as halted.",
+            () => work, Instruments.CampaignState);
 
-        Add("nanny.alerts", "{alert}", "Open alerts that are not muted.", () => work, "nanny.alert.kind", "nanny.alert.severity");
-        Add("nanny.updates.open", "{update}", "Pending updates of all machines.", () => work, "nanny.update.kind");
-        Add("nanny.machines", "{machine}", "Machines with overdue updates, and those that could not be checked.", () =>
-            work, "nanny.compliance");
-        Add("nanny.vulnerabilities", "{vulnerability}", "Open vulnerabilities that nobody has accepted. Each number counts once.",
+        Add(
+            "nanny.alerts", "{alert}",
+            "Open alerts that are not muted, by nanny_alert_kind and nanny_alert_severity.",
+            () => work, "nanny.alert.kind", "nanny.alert.severity");
+        Add(
+            "nanny.updates.open", "{update}",
+            "Pending updates of all machines, by nanny_update_kind: security or other.",
+            () => work, "nanny.update.kind");
+        Add(
+            "nanny.machines", "{machine}",
+            "Machines that are not compliant, by nanny_compliance, such as overdue or unchecked.",
+            () => work, "nanny.compliance");
+        Add(
+            "nanny.vulnerabilities", "{vulnerability}",
+            "Open vulnerabilities that nobody has accepted, by nanny_vulnerability_kind: exploited, fixable, old-code or no-fix. A "
+            + "number counts once in a kind, and an exploited one is in another kind too. It is missing while advisories are off. While "
+            + "they are too old, or no machine is checked, it has only the counts above 0. The kind exploited is 0 only with a current "
+            + "list of them.",
             () => findings, "nanny.vulnerability.kind");
-        Add("nanny.vulnerabilities.unchecked", "{machine}", "Machines whose vulnerabilities are not all known.", () => findings);
-        Add("nanny.advisories.age", "s", "The age of the data of each file of advisories.", () => findings, "nanny.feed");
+        Add(
+            "nanny.vulnerabilities.unchecked", "{machine}",
+            "Machines whose vulnerabilities are not all known. The counts of nanny_vulnerabilities may lack theirs.",
+            () => findings);
+        Add(
+            "nanny.advisories.age", "s",
+            "The age of the advisories of each nanny_feed. After seven days the data does not count.",
+            () => findings, "nanny.feed");
 
         void Add(string name, string unit, string what, Func<Figures?> figures, params string[] attributes) =>
             instruments.Meter.CreateObservableGauge(name, () => Fresh(figures()).Where(figure => figure.Name == name).Select(figure =>

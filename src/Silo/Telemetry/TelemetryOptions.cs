@@ -6,14 +6,17 @@ namespace NannyOrleans.Silo.Telemetry;
 /// <summary>What a server's process tells of itself, and whom. Section <c>Telemetry</c>.</summary>
 public sealed class TelemetryOptions
 {
-    /// <summary>What a scraper of <c>/metrics</c> shows as its bearer token. Default none: then an administrator's token does, and at a silo being on its machine. 16 characters or more.</summary>
+    /// <summary>
+    /// The bearer token with which Prometheus reads <c>/metrics</c>, 16 characters or more. Without it, only administrators may; at a
+    /// separate silo, only its own machine.
+    /// </summary>
     [MinLength(16, ErrorMessage = "It needs 16 characters or more.")]
     public string? MetricsToken { get; set; }
 
-    /// <summary>How logs are written to the console. Default text; json has the ids of operations and campaigns in fields.</summary>
+    /// <summary><c>json</c> writes one object on each line, with ids in their own fields.</summary>
     public LogFormat LogFormat { get; set; }
 
-    /// <summary>Whether there is Orleans' own dashboard, at <c>/orleans</c> of the Api. Default false. Silos in processes of their own need it too.</summary>
+    /// <summary>Shows administrators the dashboard of the Orleans framework at <c>/orleans</c>. Set it on separate silos too.</summary>
     public bool Dashboard { get; set; }
 
     /// <summary>Reads and checks the section.</summary>
