@@ -210,7 +210,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         [Exploited] = new(
             "Vulnerabilities are known to be exploited",
-            "Open Vulnerabilities: it has the button for each machine. Or accept the risk there.")
+            "Open Vulnerabilities, and install the fix. Release its hold, or restart, where the alert says so. Or accept the risk.")
         {
             Begins = "at once when a vulnerability is known to be exploited and has a fix. There is one alert for each source package, "
                 + "and for all machines with the same cluster and groups. It is sent again when it gets a new number or machine.",
