@@ -7,7 +7,7 @@
 #   goes        what is to be removed
 #   stay        what stays as it is because of a hold
 
-# blocks CODE MESSAGE CURE, warns CODE MESSAGE CURE: note an obstacle. docs/release-obstacles.md has all codes.
+# blocks CODE MESSAGE CURE, warns CODE MESSAGE CURE: note an obstacle. docs/reference/codes.md has all codes.
 blocks() { note_obstacle "$1" true "$2" "$3"; }
 warns() { note_obstacle "$1" false "$2" "$3"; }
 
