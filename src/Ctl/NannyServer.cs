@@ -261,7 +261,7 @@ internal sealed class NannyServer : IDisposable
                 response.Dispose();
                 throw new CtlFailure(
                     "The file is too large for the server, or for a proxy in front of it (413). "
-                    + "For nginx, raise client_max_body_size for this route (manual: Advisories).");
+                    + "For nginx, raise client_max_body_size for this route (manual: Vulnerabilities).");
             }
 
             return response;

@@ -163,7 +163,7 @@ internal static class AdvisoryEndpoints
         else if (listed.IsDownloading || listed.NextDownloadAt is not null)
         {
             notice.Say(wasThere ? $"{listed.Name} is removed, and will be downloaded again." : $"{listed.Name} has no data to remove.");
-            notice.Say("To leave it out, set its address to nothing (manual: Advisories).");
+            notice.Say("To leave it out, set its address to nothing (manual: Vulnerabilities).");
         }
 
         return TypedResults.NoContent();

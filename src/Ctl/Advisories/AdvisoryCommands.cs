@@ -126,12 +126,12 @@ internal static class AdvisoryCommands
             var wanted = status.Value.Feeds.Where(feed => feed.NextDownloadAt is not null).ToArray();
             if (wanted is [])
             {
-                throw new CtlFailure("Nothing was downloaded. Check that the server has an address for a feed (manual: Advisories).");
+                throw new CtlFailure("Nothing was downloaded. Check that the server has an address for a feed (manual: Vulnerabilities).");
             }
 
             if (asked is not null && !wanted.Any(feed => feed.Name == asked))
             {
-                throw new CtlFailure($"{asked} was not downloaded. Check that the server has an address for it (manual: Advisories).");
+                throw new CtlFailure($"{asked} was not downloaded. Check that the server has an address for it (manual: Vulnerabilities).");
             }
 
             return ExitCodes.Of(wanted.Count(feed => feed.Problem is null), wanted.Length);
