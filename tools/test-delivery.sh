@@ -25,7 +25,7 @@ test_agent() {
     fi
 }
 
-# Two tests: the demo shows the transcript in the docs, and the examples in the docs work while it runs. It reports as a test program does.
+# Two tests: the demo shows the transcript in the docs, and the examples of the API work while it runs. It reports as a test program does.
 test_demo() {
     local log=$PWD/$results/demo shown code=0 good=0
     echo 2 >"$results/Demo.total"
@@ -50,11 +50,12 @@ test_demo() {
     local strict='set -eu -o pipefail; curl() { command curl --fail-with-body "$@"; }; jq() { command jq -e "$@"; };'
     if [[ $code -eq 0 ]] &&
         url=$(sed -n 's/^Running. The server is at //p' "$log-shown.txt") password=$(sed -n 's/^  password *//p' "$log-shown.txt") \
-            bash -c "$strict $(block run docs/api.md)" >"$log-examples.txt" 2>&1 && grep -q '"status": "succeeded"' "$log-examples.txt"; then
-        echo "passed The examples in docs/api.md work"
+            bash -c "$strict . deploy/examples/api.sh" >"$log-examples.txt" 2>&1 &&
+        grep -q '"status": "succeeded"' "$log-examples.txt"; then
+        echo "passed The examples in deploy/examples/api.sh work"
         good=$((good + 1))
     else
-        echo "failed The examples in docs/api.md work"
+        echo "failed The examples in deploy/examples/api.sh work"
         tail -n 10 "$log-examples.txt"
     fi
 

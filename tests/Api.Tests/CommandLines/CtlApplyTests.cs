@@ -182,8 +182,8 @@ public sealed class CtlApplyTests(SharedServer shared) : IDisposable
     [Long]
     public async Task The_manuals_example_goes_from_one_server_to_another_and_its_secrets_stay_secret()
     {
-        var page = File.ReadAllText(Path.Combine(BuiltProgram.Repository, "docs", "export-and-apply.md"));
-        var example = page.Split("```yaml\n")[1].Split("```")[0].Replace("2030-", "2930-").Replace("2031-", "2931-");
+        var file = File.ReadAllText(Path.Combine(BuiltProgram.Repository, "deploy", "examples", "settings.yaml"));
+        var example = file.Replace("2030-", "2930-").Replace("2031-", "2931-");
         await using var first = await Fresh.Start();
         await using var second = await Fresh.Start();
         (string, string)[] secrets = [("GOTIFY_URL", "http://127.0.0.1:1/hunter1"), ("GOTIFY_TOKEN", "hunter2")];
