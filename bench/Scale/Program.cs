@@ -5,9 +5,9 @@ using NannyOrleans.Bench.Scale;
 using NannyOrleans.Tests.Postgres;
 using NannyOrleans.Tests.Support;
 
-// Measures what a fleet with every feature on costs the server: docs/sizing.md is based on it. PostgreSQL, three silos and two Api
-// processes; agents by the thousand over real connections with real tokens. All of it, those agents included, on the same cores: what is
-// said of a process is its own, but there is nothing to spare beside it.
+// Measures what a fleet with every feature on costs the server: docs/development/sizing.md is based on it. PostgreSQL, three silos and
+// two Api processes; agents by the thousand over real connections with real tokens. All of it, those agents included, on the same cores:
+// what is said of a process is its own, but there is nothing to spare beside it.
 // Arguments: the parts (writes, dispatch, fleet; without any, all), --quick, and --hosts=N for another large size than 10,000.
 const int WriteRounds = 5;
 const string HostsOption = "--hosts=";

@@ -62,7 +62,7 @@ spec:
             periodSeconds: 3
             timeoutSeconds: 5
             failureThreshold: 2
-          # Sizes are in docs/sizing.md.
+          # Sizes are in docs/large-fleets.md.
           resources:
             requests: { cpu: 250m, memory: 512Mi }
             limits: { memory: 2Gi }

@@ -19,7 +19,7 @@ public sealed class RecipeTests(SharedServer shared)
         var wanted = new { name = "recipes", scopes, expires_at = TimeProvider.System.GetUtcNow().AddDays(365) };
         var token = (await viewer.PostJson("/api/tokens", wanted)).Is(201).Text("token");
 
-        var widget = Recipes.Yaml("Homepage")[0]["Updates"][0]["NannyOrleans"]["widget"];
+        var widget = Recipes.Yaml("homepage.yaml")[0]["Updates"][0]["NannyOrleans"]["widget"];
         var header = $"{widget["headers"]["Authorization"]}"
             .Replace("{{HOMEPAGE_VAR_NANNYORLEANS_TOKEN}}", token, StringComparison.Ordinal);
         var summary = (await Ask(widget["url"], header)).Is(200).Json;
@@ -27,7 +27,7 @@ public sealed class RecipeTests(SharedServer shared)
             mapping => $"{mapping["label"]}", mapping => Field(summary, $"{mapping["field"]}").GetInt32());
         Assert.Equal(new() { ["Urgent"] = 0, ["Needs work"] = 0, ["Not checked"] = 1, ["Fine"] = 0 }, shown);
 
-        var rest = Recipes.Yaml("Home Assistant")["rest"][0];
+        var rest = Recipes.Yaml("home-assistant.yaml")["rest"][0];
         Assert.Equal("nannyorleans_authorization", $"{rest["headers"]["Authorization"]}");
         var good = (await Ask(rest["resource"], $"Bearer {token}")).Is(200).Json;
         var refused = (await Ask(rest["resource"], "Bearer expired")).Is(401).Json;

@@ -2,7 +2,7 @@ using YamlDotNet.RepresentationModel;
 
 namespace NannyOrleans.Api.Tests.Telemetry;
 
-/// <summary>The YAML blocks of <c>docs/monitoring.md</c>.</summary>
+/// <summary>The recipes in <c>deploy/monitoring</c>.</summary>
 internal static class Recipes
 {
     /// <summary>The server in the recipes.</summary>
@@ -11,14 +11,12 @@ internal static class Recipes
     public static string Repository =>
         AppContext.BaseDirectory[..AppContext.BaseDirectory.LastIndexOf("/tests/", StringComparison.Ordinal)];
 
-    /// <summary>The first block below a heading.</summary>
-    public static string Text(string heading) =>
-        File.ReadAllText($"{Repository}/docs/monitoring.md").Split($"\n## {heading}\n")[1].Split("```yaml\n")[1].Split("```")[0];
+    public static string Text(string file) => File.ReadAllText($"{Repository}/deploy/monitoring/{file}");
 
-    public static YamlNode Yaml(string heading)
+    public static YamlNode Yaml(string file)
     {
         var stream = new YamlStream();
-        stream.Load(new StringReader(Text(heading)));
+        stream.Load(new StringReader(Text(file)));
         return stream.Documents[0].RootNode;
     }
 }

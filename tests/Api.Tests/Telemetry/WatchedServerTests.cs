@@ -48,7 +48,7 @@ public sealed class WatchedServerTests
         using var data = new DataDirectory();
         await using var server = await ServerProcess.Start(
             data.PathOf("server"), SharedServer.Password, more: ("NANNY_Telemetry__MetricsToken", ObservedServer.ScrapeToken));
-        var recipe = Recipes.Text("Prometheus")
+        var recipe = Recipes.Text("prometheus.yml")
             .Replace("/etc/prometheus", data.Path, StringComparison.Ordinal)
             .Replace("scheme: https", "scheme: http", StringComparison.Ordinal)
             .Replace(Recipes.Host, server.Url.Authority, StringComparison.Ordinal);

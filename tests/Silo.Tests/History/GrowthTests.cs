@@ -10,7 +10,8 @@ namespace NannyOrleans.Silo.Tests.History;
 
 /// <summary>
 /// More than a year of a fleet on the tables: hosts with ten guests each, every one patched once a week, and a campaign every ten days. What is kept for a
-/// time stops growing; the audit log is kept for ever (docs/sizing.md). <c>NANNY_GROWTH_HOSTS=1000</c> has a large fleet's.
+/// time stops growing; the audit log is kept for ever (docs/development/sizing.md).
+/// <c>NANNY_GROWTH_HOSTS=1000</c> has a large fleet's.
 /// </summary>
 [NotQuick]
 public sealed partial class GrowthTests(SharedPostgres postgres, ITestOutputHelper output)
