@@ -32,9 +32,9 @@ list_contents() {
     [[ $name != *_arm64.deb ]] || runtime=linux-arm64
     case $name in
         nannyagent_*)
-            # A native program has no list of its libraries. Its build has, and its runtime has the version of the compiler.
-            libraries_of <"$built/bin/Agent/release_$runtime/nannyagent.deps.json"
-            nuget_part framework "Microsoft.NETCore.App.Runtime.NativeAOT.$runtime" "$(restored Agent Microsoft.DotNet.ILCompiler)"
+            # A native program has no list of its libraries. That of its build names the usual runtime in the place of the native one.
+            sed 's/App[.]Runtime[.]linux/App.Runtime.NativeAOT.linux/g' "$built/bin/Agent/release_$runtime/nannyagent.deps.json" |
+                libraries_of
             ;;
         nannyctl_*) dpkg-deb --fsys-tarfile "$1" | tar -xO ./usr/lib/nannyctl/nannyctl.deps.json | libraries_of ;;
         nannyorleans_*.deb)
@@ -81,12 +81,11 @@ copied_parts() {
 
 # Blazor's scripts, which are no library, and the agents that the server gives to hosts.
 server_parts() {
-    nuget_part library Microsoft.AspNetCore.App.Internal.Assets "$(restored Api Microsoft.AspNetCore.App.Internal.Assets)"
+    local id=Microsoft.AspNetCore.App.Internal.Assets version
+    version=$(jq -r --arg id "$id/" '.libraries | keys[] | select(startswith($id)) | ltrimstr($id)' "$built/obj/Api/project.assets.json")
+    nuget_part library "$id" "$version"
     cat "$lists"/nannyagent_*
 }
-
-# restored PROJECT ID: the version of that package in the project's last build for a release.
-restored() { jq -r --arg id "$2/" '.libraries | keys[] | select(startswith($id)) | ltrimstr($id)' "$built/obj/$1/project.assets.json"; }
 
 # Reads dpkg's status file. Debian names no licences there; each package has them in /usr/share/doc.
 debian_parts() {

@@ -17,12 +17,11 @@ publish() {
     runtime=$(printf '%s\n' "$@" | sed -n '/^--runtime$/{n;p}')
     local framework=runtimepack.Microsoft.NETCore.App.Runtime.$runtime/10.0.1=runtimepack
     mkdir -p "$output" "$built/obj/$project" "$built/bin/$project/release_$runtime"
-    echo '{ "libraries": { "Microsoft.DotNet.ILCompiler/10.0.1": {}, "Microsoft.AspNetCore.App.Internal.Assets/10.0.1": {} } }' \
-        >"$built/obj/$project/project.assets.json"
+    echo '{ "libraries": { "Microsoft.AspNetCore.App.Internal.Assets/10.0.1": {} } }' >"$built/obj/$project/project.assets.json"
     case $project in
         Agent)
             install /bin/true "$output/nannyagent"
-            deps_json nannyagent For.Agent/1.0.0=package >"$built/bin/Agent/release_$runtime/nannyagent.deps.json"
+            deps_json nannyagent For.Agent/1.0.0=package "$framework" >"$built/bin/Agent/release_$runtime/nannyagent.deps.json"
             ;;
         Ctl)
             install /bin/true "$output/nannyctl"
