@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using NannyOrleans.Agent.Configuration;
 using NannyOrleans.Agent.Connection;
@@ -117,7 +118,8 @@ internal static class DoctorCommand
         try
         {
             using var answer = await http.GetAsync(apiUrl, HttpCompletionOption.ResponseHeadersRead, limit.Token);
-            return null; // whatever it answered, it is there
+            var isClosed = apiUrl.Scheme is "http" && answer.StatusCode is HttpStatusCode.Forbidden;
+            return isClosed ? ServerHttp.PlainPortRefuses : null; // whatever else it answered, it is there
         }
         catch (HttpRequestException e)
         {

@@ -8,6 +8,10 @@ internal static class ServerHttp
     /// <summary>What it calls itself.</summary>
     public static string UserAgent { get; } = $"nannyagent/{ThisAgent.Version}";
 
+    /// <summary>What to say of the answer 403 on a plain port.</summary>
+    public const string PlainPortRefuses =
+        "The server refuses this host with 403. If its plain port is closed, run the install line with https:// on this host.";
+
     /// <summary>A client with limits: on time, and on what an answer may make us hold in memory.</summary>
     /// <param name="trust">Whose certificates count; null for those of the system's authorities.</param>
     public static HttpClient Create(ServerTrust? trust = null) => new(new WithReasons(new SocketsHttpHandler

@@ -181,7 +181,13 @@ internal sealed partial class HubSession(
                 asked = Servers.Asked(header, clock);
             }
 
+            var isClosed = address.Scheme is "ws" && socket.HttpStatusCode is HttpStatusCode.Forbidden;
             socket.Dispose();
+            if (isClosed)
+            {
+                throw new IOException(ServerHttp.PlainPortRefuses);
+            }
+
             throw;
         }
     }

@@ -58,6 +58,21 @@ public sealed class ServerTrustTests : IDisposable
         Assert.Equal(pinned is "other", output.ToString().Contains(ServerAuthority.Fingerprint(other), StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Log_and_doctor_name_a_closed_plain_port()
+    {
+        await using var server = await ControlPlane.Start();
+        server.OutOfOrder = _ => (403, null);
+        RunningAgent.Register(host, server);
+        await using var agent = RunningAgent.On(host);
+        await Eventually.Until(() => agent.Error.Contains(ServerHttp.PlainPortRefuses, StringComparison.Ordinal), "the reason");
+        using var output = new StringWriter(CultureInfo.InvariantCulture);
+
+        await AgentCommands.Run(["--root", host.Directory, "doctor"], host.SearchPath, output, output, default).Within("the doctor");
+
+        Assert.Contains(ServerHttp.PlainPortRefuses, output.ToString(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("http://nanny:8090", "https://nanny:8443", true)]
     [InlineData("http://nanny:8090", "https://other:8443", false)]
