@@ -35,6 +35,7 @@ public sealed class SchedulePageTests(Installation installation)
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "1 machine matches" })).ToContainTextAsync("Advisories are off");
         await Field("Which updates").SelectOptionAsync("security");
         await Field("Docker Compose images").CheckAsync();
+        await page.GetByLabel("Snapshot first").UncheckAsync(); // it would protect the guests of all tests on this server
         await Click("Save schedule");
         await Expect(page.GetByRole(AriaRole.Row, new() { Name = "tag nightly" })).ToContainTextAsync("Frozen until");
         var spec = (await installation.Server.Get("/api/schedules/new"))["spec"]!;

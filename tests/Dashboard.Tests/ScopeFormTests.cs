@@ -48,8 +48,9 @@ public sealed class ScopeFormTests
         foreach (var address in (string[])["/protection", "/limits", "/settings/guests"])
         {
             await tab.Visit(address);
-            await Expect(page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "Group web" }))
-                .ToContainTextAsync(new System.Text.RegularExpressions.Regex("A backup before each update.*Disks and storages: 80 %"));
+            var group = page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "Group web" });
+            await Expect(group).ToContainTextAsync("A backup before each update.");
+            await Expect(group).ToContainTextAsync("Limits: Disks and storages: 80 %");
         }
 
         await DashboardPageTests.Inspect(tab, "scope-list", Look.Phone, Look.Light);

@@ -1,4 +1,3 @@
-using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Protocol.Inventories;
 using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;

@@ -1,5 +1,4 @@
 using NannyOrleans.Domain.Agents;
-using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;

@@ -35,37 +35,37 @@ public sealed class GuestSettingsDraft(GuestSettings start)
 }
 
 /// <summary>One application of a <see cref="GuestSettingsDraft"/>.</summary>
-public sealed class ApplicationDraft(Application? start)
+internal sealed class ApplicationDraft(Application? start)
 {
-    internal string? Name { get; set; } = start?.Name;
+    public string? Name { get; set; } = start?.Name;
 
-    internal string? VersionCommand { get; set; } = start?.VersionCommand;
+    public string? VersionCommand { get; set; } = start?.VersionCommand;
 
-    internal string? UpdateCommand { get; set; } = start?.UpdateCommand;
+    public string? UpdateCommand { get; set; } = start?.UpdateCommand;
 
-    internal string? Repository { get; set; } = start?.Repository;
+    public string? Repository { get; set; } = start?.Repository;
 
-    internal Application Read() =>
+    public Application Read() =>
         new(Name ?? string.Empty, VersionCommand ?? string.Empty, UpdateCommand ?? string.Empty) { Repository = Repository };
 }
 
 /// <summary>The command before or after an update, in a <see cref="GuestSettingsDraft"/>.</summary>
-public sealed class CommandDraft(string when, UpdateCommand? start)
+internal sealed class CommandDraft(string when, UpdateCommand? start)
 {
-    internal string When => when;
+    public string When => when;
 
-    internal string? Command { get; set; } = start?.Command;
+    public string? Command { get; set; } = start?.Command;
 
-    internal string? Limit { get; set; } = start?.TimeoutSeconds switch
+    public string? Limit { get; set; } = start?.TimeoutSeconds switch
     {
         null => null,
         { } seconds when seconds % 60 is 0 => FormattableString.Invariant($"{seconds / 60}m"),
         { } seconds => FormattableString.Invariant($"{seconds}s"),
     };
 
-    internal string? OnFailure { get; set; } = start?.OnFailure is CommandFailure.Warn ? nameof(CommandFailure.Warn) : string.Empty;
+    public string? OnFailure { get; set; } = start?.OnFailure is CommandFailure.Warn ? nameof(CommandFailure.Warn) : string.Empty;
 
-    internal UpdateCommand? Read(Dictionary<string, string[]> errors)
+    public UpdateCommand? Read(Dictionary<string, string[]> errors)
     {
         if (string.IsNullOrWhiteSpace(Command))
         {
