@@ -88,7 +88,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
             "Install them, or allow more days for their group. A schedule updates images and applications only if it has their source."),
         [Exploited] = new(
             "Vulnerabilities are known to be exploited",
-            "Open Vulnerabilities: it has the button for each machine. Or accept the risk there."),
+            "Open Vulnerabilities, and install the fix. Release its hold, or restart, where the alert says so. Or accept the risk."),
         [VerdictAlerts.NoFixes] = new("Fixes can't arrive", "The page of each machine says which repository to add or change."),
         [VerdictAlerts.RestartNeeded] = new(
             "Updates need a restart to take effect", "Restart the services or the machine. The page of each machine says which."),
