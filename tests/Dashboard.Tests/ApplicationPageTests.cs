@@ -70,8 +70,19 @@ public sealed class ApplicationPageTests
         await staged.Fleet.Send("POST", "/api/patches", """{"agent_id":"shop","mode":"dry-run","source":"application"}""");
         await host.Report(HelperFound(await host.NextPatch()));
 
+        var watched = new StagedHost("attic", shop with { Name = "files", Sources = [] }) { WatchOnly = true };
+        await staged.Fleet.AddCluster("attic", watched);
+        await tab.Visit("/agents/files");
+        await Expect(page.GetByText("Watch only: attic")).ToBeVisibleAsync();
+        await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Install" })).ToHaveCountAsync(0);
+        await tab.Visit("/updates");
+        await Expect(Button("Install updates on 1 machine…")).ToBeVisibleAsync();
+        await DashboardPageTests.Inspect(tab, "updates-watch-only", Look.DarkPhone, Look.Light);
+        await tab.Become(Look.Light);
+
         await tab.Visit("/");
         await Button("Install updates…").ClickAsync();
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("Watch only: attic");
         await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("shop gets 1 package and 1 image");
         await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("1 machine has no way back");
         await DashboardPageTests.Inspect(tab, "install-all", Look.DarkPhone, Look.Light);

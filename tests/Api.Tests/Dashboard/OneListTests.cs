@@ -1,5 +1,6 @@
 using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Calls;
+using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Contracts.Protections;
@@ -87,6 +88,15 @@ public sealed class OneListTests
         var fleet = await FleetUpdates.Read(Client(total: 101), FleetUpdates.Candidates);
         Assert.Equal("up to 101 machines", fleet.CountWords(All));
         Assert.Equal(["packages", "compose", "podman"], Assert.IsType<string[]>(fleet.Body(All)["sources"]));
+    }
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void A_guest_of_a_host_that_only_watches_is_offered_nothing(bool watchOnly, bool isOffered)
+    {
+        var guest = Shop with { UpdateStatus = "pending", WatchOnly = watchOnly };
+        Assert.Equal((isOffered, isOffered), (AgentRows.TakesUpdates(guest), AgentFilter.Parse(FleetUpdates.Candidates).Test!(guest)));
     }
 
     // The only update of wiki is held. Shop has a newer image, and a helper script that may not run.

@@ -93,7 +93,9 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
             Cluster = healthy.Cluster! with { Members = members, Clustered = members.Length > 1 },
             Host = healthy.Host! with { Os = Debian, PendingUpdates = host.Updates.Length, PackageListsAt = healthy.CollectedAt },
             AgentVersion = typeof(Inventory).Assembly.GetName().Version!.ToString(3),
-            Capabilities = [Capability.Protection, Capability.ServiceRestarts, Capability.Applications, Capability.PointRemoval],
+            Capabilities = host.WatchOnly
+                ? [Capability.WatchOnly]
+                : [Capability.Protection, Capability.ServiceRestarts, Capability.Applications, Capability.PointRemoval],
         });
 
         // It says that it reports seldom, so that it is not taken for silent while a long test looks at pages.

@@ -26,6 +26,9 @@ internal sealed record StagedGuest(string Name, params string[] Tags)
 /// <summary>A played host.</summary>
 internal sealed record StagedHost(string Name, params StagedGuest[] Guests)
 {
+    /// <summary>Whether its agent only watches.</summary>
+    public bool WatchOnly { get; init; }
+
     /// <summary>What its check finds.</summary>
     public StagedUpdate[] Updates { get; init; } = [];
 }

@@ -135,8 +135,8 @@ public partial class AgentDetails
         helperNeeds = HelperNeeds.Of(row!, items, protection.Value);
         selection.Take(updates.Value, holds.Value, ownGroups, items, helperNeeds.CanRun);
 
-        // Whoever has held an application is not asked for permissions.
-        if (items.All(item => !UpdateSourceKind.Of(item.Source).NeedsCommands || selection.IsHeld(item.Name)))
+        // Whoever has held an application, or only watches, is not asked for permissions.
+        if (row!.WatchOnly || items.All(item => !UpdateSourceKind.Of(item.Source).NeedsCommands || selection.IsHeld(item.Name)))
         {
             helperNeeds = HelperNeeds.None;
         }

@@ -62,7 +62,11 @@ internal static class AgentRows
         row is not (GuestRow { GuestAgent: "off", VmAgent: null } or GuestRow { NotCovered: not null });
 
     /// <summary>Whether updates can be installed on it from here.</summary>
-    public static bool TakesUpdates(AgentRow row) => IsManaged(row) && row is not GuestRow { GuestAgent: "checks", VmAgent: null };
+    public static bool TakesUpdates(AgentRow row) =>
+        IsManaged(row) && !row.WatchOnly && row is not GuestRow { GuestAgent: "checks", VmAgent: null };
+
+    /// <summary>The address of the first hosts and machines whose agents only watch.</summary>
+    public static string Watching => First("watch_only==true&&proxmox_role!='guest'", 20);
 
     /// <summary>Rows from the first-th on, of those that a query selects: read by pages, which is how the API has them.</summary>
     /// <param name="client">The API.</param>

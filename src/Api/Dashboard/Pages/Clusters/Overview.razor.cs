@@ -238,7 +238,7 @@ public partial class Overview
     // Hosts are updated by a rolling update, which has its own page.
     private async Task Install()
     {
-        const string PendingHosts = "update_status=='pending'&&proxmox_role=='host'";
+        const string PendingHosts = "update_status=='pending'&&proxmox_role=='host'&&watch_only==false";
         var all = new InstallChoice([], SecurityOnly: false);
         var fleet = await FleetUpdates.Read(Client, FleetUpdates.Candidates);
         if (fleet.Problem is { } problem)

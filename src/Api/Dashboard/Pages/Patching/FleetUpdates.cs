@@ -1,3 +1,4 @@
+using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Pages.Exceptions;
@@ -18,7 +19,8 @@ namespace NannyOrleans.Api.Dashboard.Pages.Patching;
 public sealed class FleetUpdates
 {
     /// <summary>A filter: what may have something to install. A rolling update is for hosts, since it keeps their quorum.</summary>
-    public const string Candidates = "proxmox_role!='host'&&(update_status=='pending'||other_updates>0||applications_state=='needs-work')";
+    public const string Candidates =
+        "proxmox_role!='host'&&watch_only==false&&(update_status=='pending'||other_updates>0||applications_state=='needs-work')";
 
     private const int MostListed = 100;
     private const int PerPage = 1000;
@@ -40,6 +42,9 @@ public sealed class FleetUpdates
     /// <summary>Each of them; null when they are too many, or could not be read.</summary>
     public IReadOnlyList<FleetMachine>? Machines { get; private set; }
 
+    /// <summary>The first hosts and machines whose agents only watch. They and their guests are no candidates.</summary>
+    public IReadOnlyList<string> Watching { get; private set; } = [];
+
     /// <summary>Why nothing is known; null when all was read.</summary>
     public ApiProblem? Problem { get; private set; }
 
@@ -55,9 +60,11 @@ public sealed class FleetUpdates
         var (rows, total, problem) = await AgentRows.ReadPage(client, $"sort=name&{query}", 0, MostListed);
         fleet.Problem = problem;
         fleet.Total = named?.Count ?? total ?? 0;
-        if (problem is not null || fleet.Total is 0 || total > MostListed)
+        var watching = fleet.ListIn<JsonElement>(await client.Get(AgentRows.Watching));
+        fleet.Watching = [.. watching.Select(AgentRows.Read).Select(AgentRow.NameOf)];
+        if (fleet.Problem is not null || fleet.Total is 0 || total > MostListed)
         {
-            fleet.Machines = problem is null && fleet.Total is 0 ? [] : null;
+            fleet.Machines = fleet.Problem is null && fleet.Total is 0 ? [] : null;
             return fleet;
         }
 
