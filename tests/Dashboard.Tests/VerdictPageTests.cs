@@ -43,7 +43,7 @@ public sealed class VerdictPageTests
         await Expect(main).ToContainTextAsync("0 of 2 machines are fine");
         await TakePicture("overview");
         await main.GetByRole(AriaRole.Link, new() { Name = "Release 1 has ended" }).ClickAsync();
-        await Expect(main.GetByRole(AriaRole.Row, new() { Name = "shop" })).ToContainTextAsync("Ubuntu 20.04 ended on 2025-05-31");
+        await Expect(main.GetByRole(AriaRole.Row, new() { Name = "shop" })).ToContainTextAsync("Ubuntu 20.04 ended on 31 May 2025");
         await TakePicture("machines");
         await main.GetByRole(AriaRole.Link, new() { Name = "shop" }).ClickAsync();
 
