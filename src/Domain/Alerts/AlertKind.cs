@@ -47,7 +47,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         ["not-a-member"] = new(
             "Hosts have the id of a cluster that they are not in",
-            "Reinstall that host, or give it a CA of its own (manual: Removing and replacing). "
+            "Reinstall that host, or give it a CA of its own (manual: Back up, upgrade, watch, remove). "
             + "Register it again, and let it replace its old entry.")
         {
             Begins = "when a host has left its cluster without a reinstall, or was cloned: after five minutes, or an hour during a "
@@ -55,7 +55,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         ["number-disputed"] = new(
             "Guests on several hosts have the same number",
-            "Give one guest another number, or give the host that is not in the cluster a CA of its own (manual: Removing and replacing). "
+            "Give one guest another number, or give the host that is not in the cluster a CA of its own (manual: Back up, upgrade, watch, remove). "
             + "If that host is gone, forget it.")
         {
             Begins = "at once when two hosts with the same cluster id each have a guest with the same number.",
