@@ -55,8 +55,8 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         ["number-disputed"] = new(
             "Guests on several hosts have the same number",
-            "Give one guest another number, or give the host that is not in the cluster a CA of its own (manual: Back up, upgrade, watch, remove). "
-            + "If that host is gone, forget it.")
+            "Give one guest another number, or give the host that is not in the cluster a CA of its own "
+            + "(manual: Back up, upgrade, watch, remove). If that host is gone, forget it.")
         {
             Begins = "at once when two hosts with the same cluster id each have a guest with the same number.",
         },
