@@ -1,7 +1,7 @@
 namespace NannyOrleans.Deploy.Tests;
 
 /// <summary>
-/// What <c>proxmox/create.sh</c> asks of Proxmox VE. The lab has no templates, so its commands are stand-ins that take notes.
+/// What <c>proxmox/create.sh</c> asks of Proxmox VE. Its commands are stand-ins that take notes.
 /// </summary>
 public sealed class ContainerScriptTests : IDisposable
 {

@@ -1,0 +1,251 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+
+namespace NannyOrleans.Deploy.Tests;
+
+/// <summary>
+/// The options and errors of <c>proxmox/setup.sh</c>, and running it again. Proxmox VE, the repository and the server are stand-ins that
+/// take notes. <c>FirstSundayTests</c> runs it with real ones.
+/// </summary>
+public sealed class SetupScriptTests : IDisposable
+{
+    private const string Tagged = """{"id":"lxc/117","node":"pve1","tags":"a;nannyorleans-setup","type":"lxc","vmid":117}""";
+
+    // A file in the directory is a fact of the host. The owner's container 100 has a tag that is nearly ours.
+    private const string Commands = """
+        note() { echo "$*" | tr '\n' ' ' >>calls; echo >>calls; }
+        dpkg-query() { cat pve-container; }
+        nannyagent() { [ -e agent ] && echo "config:     /etc/nannyagent/config.yml, api_url $(<agent)"; }
+        ssh() { while [[ $1 != root@* ]]; do shift; done; note "ssh $1"; bash -c "${*:2}"; }
+        pvesm() { printf 'Name Type Status\nlocal dir active\ntank zfspool active\n'; }
+        pveam() { [ "$1" != available ] || printf 'system debian-%s-standard_1_amd64.tar.zst\n' 12 13; }
+        pvesh() {
+            case $2 in
+                */nextid) echo 117 ;;
+                */status) echo '[{"id":"node/pve1","ip":"192.0.2.1","local":1},{"id":"node/pve2","ip":"192.0.2.2","local":0}]' ;;
+                *) echo '[{"id":"lxc/100","node":"pve1","tags":"nannyorleans-setup-old","type":"lxc","vmid":100},'; cat guests ;;
+            esac
+        }
+        pct() {
+            note pct "$@"
+            case $* in
+                create*'--tags nannyorleans-setup '*) echo "$TAGGED" >guests ;;
+                start*) : >running ;;
+                status*) if [ -e running ]; then echo 'status: running'; else echo 'status: stopped'; fi ;;
+                config*) echo 'net0: name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:75,ip=dhcp,type=veth' ;;
+                *'hostname -I') echo '192.0.2.7 2001:db8::7' ;;
+                *dpkg-query*) [ ! -e installed ] || echo installed ;;
+                *apt_get*) [ ! -e apt-fails ] && : >installed ;;
+                *'nanny-api authority'*) cat authority.pem ;;
+                *journalctl*) echo "First administrator: user name 'admin', password 'first-one'. It is not shown again." ;;
+                *'echo new'*) [ -e mark ] || echo new ;;
+                *touch*) : >mark ;;
+            esac
+        }
+        curl() {
+            note curl "$@"
+            case ${!#} in
+                */key.gpg) printf key >"${@: -2:1}" ;;
+                */install.sh) cp install.sh "${@: -2:1}" ;;
+                */connect/token) [ "$(cat)" = first-one ] && [ ! -e new-password ] && echo '{"access_token": "token"}' ;;
+                */protections) cat protections ;;
+            esac
+        }
+        export -f note dpkg-query nannyagent ssh pvesm pveam pvesh pct curl
+        """;
+
+    private const string Install = """
+        echo "install.sh $* proxy=${https_proxy:-}" >>calls
+        invite() { printf 'Open this address in a browser and approve the code:\n  code:    %s\nWaiting until noon\n' "$1"; }
+        [ -e agent ] || invite OWN-CODE
+        echo "$2" >agent
+        echo '== On pve2'
+        invite OTHER-CODE
+        [ ! -e pve2-is-off ]
+        """;
+
+    private static readonly string Key = Convert.ToHexStringLower(SHA256.HashData("key"u8));
+
+    private readonly DataDirectory directory = new();
+    private readonly string authority;
+
+    public SetupScriptTests()
+    {
+        using var key = ECDsa.Create();
+        using var certificate = new CertificateRequest("CN=authority", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1));
+        authority = Convert.ToHexStringLower(SHA256.HashData(certificate.RawData));
+        Put("authority.pem", certificate.ExportCertificatePem());
+        Put("install.sh", Install);
+        Put("pve-container", "6.1.10");
+        Put("guests");
+        Put("protections", "[]");
+    }
+
+    private static string Line => $"bash -s -- --key {Key} --repository https://packages.example/repo/";
+
+    private string Calls => File.ReadAllText(directory.PathOf("calls"));
+
+    public void Dispose() => directory.Dispose();
+
+    [Fact]
+    public async Task It_makes_the_server_turns_protection_on_and_approves_only_the_code_of_this_host()
+    {
+        var said = await Ends(0, "--watch-only --update-commands");
+
+        Assert.Matches(
+            @"(?s)pct create 117 local:vztmpl/debian-13.*pct start 117.*signed-by.* https://packages.example/repo a2V5 "
+            + @".*""snapshot-or-backup"".*/api/protections/default.*user_code=OWN-CODE",
+            Calls);
+        Assert.Contains(
+            $"install.sh --server https://192.0.2.7:8443 --key {Key} --authority {authority} --all-nodes --watch-only --update-commands "
+            + "proxy=\n",
+            Calls);
+        Assert.DoesNotMatch("OTHER-CODE|first-one|Bearer|pct [a-z]+ 100", Calls);
+        Assert.Matches(
+            $@"(?s)approve the code OTHER-CODE.*Reserve 192.0.2.7 for BC:24:11:00:00:75.*https://192.0.2.7:8443.*{authority}.*first-one\n$",
+            said);
+    }
+
+    [Fact]
+    public async Task A_host_that_would_not_start_Debian_13_gets_Debian_12()
+    {
+        Put("pve-container", "6.0.9");
+        await Ends(0);
+        Assert.Contains("local:vztmpl/debian-12", Calls);
+    }
+
+    [Theory]
+    [InlineData(2, "--key 0123", "--key must be")]
+    [InlineData(1, "--key 0000000000000000000000000000000000000000000000000000000000000000", "The release key's fingerprint is")]
+    [InlineData(2, "--repository 'http://a b'", "--repository must be")]
+    [InlineData(2, "--storage nas", "--storage must be")]
+    [InlineData(2, "--all", "Unknown option")]
+    [InlineData(2, "--ip", "needs a value")]
+    public async Task A_wrong_value_is_named_and_nothing_is_made(int code, string options, string words)
+    {
+        Assert.Contains(words, await Ends(code, options));
+        Assert.DoesNotContain("pct", Calls);
+    }
+
+    [Fact]
+    public async Task A_host_of_another_server_gets_no_second_one()
+    {
+        Put("agent", "https://nanny.example.com/");
+        Assert.Contains("connected to https://nanny.example.com/ already", await Ends(1));
+        Assert.DoesNotContain("pct", Calls);
+    }
+
+    [Theory]
+    [InlineData("tank\\n192.0.2.7/24\\n\\n", 0, "--rootfs tank:8 --net0 name=eth0,bridge=vmbr0,ip=192.0.2.7/24 ")]
+    [InlineData("\\n\\ny\\n", 0, "--rootfs local:8 --net0 name=eth0,bridge=vmbr0,ip=dhcp ")]
+    [InlineData("\\n\\nn\\n", 1, null)]
+    public async Task Piped_into_bash_it_asks_on_the_terminal(string typed, int code, string? made)
+    {
+        var (ended, said) = await Shell($"printf '{typed}' | SHELL=/bin/bash script -qec 'cat \"$SCRIPT\" | {Line}' /dev/null");
+
+        Assert.True(ended == code, said);
+        Assert.Contains("Go on? [Y/n]", said);
+        Assert.Equal(made is not null, Calls.Contains(made ?? "pct", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_script_that_was_cut_off_does_nothing()
+    {
+        // The last line has 15 bytes with its end.
+        await Shell($"for less in {{2..16}} 100 1000 5000; do head -c -$less \"$SCRIPT\" | {Line} --yes; done");
+        Assert.Empty(Calls);
+    }
+
+    [Fact]
+    public async Task After_a_failure_it_goes_on_with_the_same_container()
+    {
+        Put("apt-fails");
+        Assert.Contains("Run the same line again", await Ends(1));
+        File.Delete(directory.PathOf("apt-fails"));
+        File.Delete(directory.PathOf("running"));
+        Put("pve2-is-off");
+
+        Assert.Matches("(?s)Password: +first-one.*Not all hosts are connected", await Ends(1));
+        Assert.Matches("(?s)pct start 117.*apt_get.*protections/default.*user_code=OWN-CODE", Calls);
+        Assert.DoesNotContain("pct create", Calls);
+    }
+
+    [Fact]
+    public async Task A_second_run_leaves_the_server_and_a_protection_that_was_removed()
+    {
+        await Ends(0);
+        Assert.Contains("first-one", await Ends(0, "--memory 512"));
+        Assert.DoesNotMatch("pct (create|start|set)|apt_get|key.gpg|protections|/device", Calls);
+    }
+
+    [Fact]
+    public async Task A_protection_that_was_set_after_a_failure_stays()
+    {
+        Put("protections", """[{"scope":"default","protection":{"method":"none"}}]""");
+        await Ends(0);
+        Assert.DoesNotContain("protections/default", Calls);
+    }
+
+    [Fact]
+    public async Task With_a_new_password_a_person_approves_the_host()
+    {
+        Put("new-password");
+        var said = await Ends(0);
+
+        Assert.Matches("(?s)left as they are.*approve the code OWN-CODE.*reset-password", said);
+        Assert.DoesNotContain("first-one", said);
+    }
+
+    [Fact]
+    public async Task On_another_host_it_reaches_the_container_over_ssh()
+    {
+        Put("guests", Tagged.Replace("pve1", "pve2", StringComparison.Ordinal));
+        await Ends(0);
+
+        var lines = Calls.Split('\n');
+        Assert.Equal(lines.Count(line => line is ['p', 'c', 't', ..]), lines.Count(line => line is "ssh root@192.0.2.2 "));
+        Assert.Contains("install.sh --server https://192.0.2.7:8443", Calls);
+    }
+
+    [Fact]
+    public async Task A_clone_with_the_tag_needs_a_choice_and_a_container_without_it_is_refused()
+    {
+        Put("guests", $"{Tagged},{Tagged.Replace("117", "118", StringComparison.Ordinal)}");
+        Assert.Contains("117 118. Name the server with --id", await Ends(2));
+        Assert.Contains("has a server already", await Ends(2, "--id 100"));
+        Assert.Empty(Calls);
+
+        await Ends(0, "--id 118");
+        Assert.DoesNotMatch("pct [a-z]+ 117", Calls);
+    }
+
+    [Fact]
+    public async Task An_address_that_has_changed_is_named_and_no_host_is_changed()
+    {
+        Put("guests", Tagged);
+        Put("agent", "https://192.0.2.8:8443/");
+        Assert.Contains("give container 117 its old address again", await Ends(1));
+        Assert.DoesNotContain("install.sh", Calls);
+    }
+
+    private void Put(string file, string text = "") => File.WriteAllText(directory.PathOf(file), text);
+
+    // In a session of its own, it has no terminal.
+    private async Task<string> Ends(int code, string options = "")
+    {
+        var (ended, said) = await Shell($"https_proxy=http://proxy.example setsid --wait {Line} {options} <\"$SCRIPT\"");
+        Assert.True(ended == code, $"{ended}: {said}");
+        return said;
+    }
+
+    private Task<(int, string)> Shell(string line)
+    {
+        Put("calls");
+        return Deployment.Run(
+            "bash",
+            ["-c", $"cd \"$0\"\n{Commands}\n{line}", directory.PathOf(".")],
+            ("SCRIPT", Deployment.PathOf("proxmox/setup.sh")),
+            ("TAGGED", Tagged));
+    }
+}
