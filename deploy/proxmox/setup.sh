@@ -14,7 +14,7 @@ usage() {
 Usage, as root on a Proxmox VE host: curl -fsSL REPOSITORY/setup.sh | bash -s -- --key FINGERPRINT [OPTION...]
 
 Makes a container with the server, turns on snapshots before updates, and connects all hosts of this cluster over HTTPS.
-Run it again at any time, on any host of the cluster: it does only what is missing.
+Run it again after a failure, or on a new host of the cluster: it does only what is missing.
 
   --key FINGERPRINT  refuse the repository unless its release key has this fingerprint
   --repository URL   the apt repository (the one that this script is from)
@@ -219,7 +219,7 @@ install_server() {
     check_key
     inside '
         umask 022
-        apt_get() { apt-get -qq -y -o DPkg::Lock::Timeout=300 "$@"; }
+        apt_get() { apt-get -qq -y -o DPkg::Lock::Timeout=300 -o DPkg::Use-Pty=0 "$@"; }
         rm -f /etc/apt/sources.list.d/nannyorleans.list
         dpkg --configure --pending
         if [ ! -e /usr/sbin/update-ca-certificates ]; then apt_get update; apt_get install ca-certificates; fi
@@ -261,11 +261,14 @@ read_password() {
     sign_in || password=''
 }
 
+# Steps that must not be repeated leave a file beside the server's settings.
+marks() { inside 'cd /etc/nannyorleans; echo setup-*'; }
+mark() { inside ": >/etc/nannyorleans/setup-$1"; }
+
 # It is done once: a protection that a person has set, changed or removed since stays so.
 turn_protection_on() {
-    local mark=/etc/nannyorleans/protected-by-setup state
-    state=$(inside "[ -e $mark ] || echo new")
-    [[ -n $state ]] || return 0
+    local state
+    [[ $done_before != *setup-protected* ]] || return 0
     if [[ -z $password ]]; then
         echo "Snapshots before updates are left as they are. See Settings, Guest settings."
         return
@@ -276,7 +279,7 @@ turn_protection_on() {
         ask_server /api/protections/default --header "@$work/token" --request PUT --header 'Content-Type: application/json' \
             --data '{"method":"snapshot-or-backup"}' >/dev/null
     fi
-    inside "touch $mark"
+    mark protected
 }
 
 # Passes on what install.sh prints, and approves the code of this host alone. The others prove that they are members of its cluster.
@@ -300,19 +303,27 @@ approve_this_host() {
     done
 }
 
+# Once all hosts were connected, a run is only for its own host. What a person has allowed or removed on a host since stays so.
 connect_hosts() {
-    local known
+    local known options=("${for_hosts[@]}")
     known=$(server_of_this_host)
     [[ -z $known || $known == *"$url"* ]] || fail "The agent of this host uses $known, but the server is at $url. No host was changed.
 If DHCP has changed the address, give container $id its old address again, on Proxmox VE's page Network.
 If that is your own name for the server, connect further hosts with the command under Settings, Agents."
     say "Connecting the hosts"
+    if [[ $done_before != *setup-connected* ]]; then
+        options+=(--all-nodes)
+    elif [[ ${#options[@]} -gt 0 ]] && nannyagent status >/dev/null 2>&1; then
+        echo "This host is connected already, and keeps what it allows. To change that, see: nannyagent set --help"
+        options=()
+    fi
     ask_server /install.sh --output "$work/install.sh"
     # A proxy is for the way to the repository. The agents would keep it for their way to the server.
     (
         unset {http,https,no}_proxy {HTTP,HTTPS,NO}_PROXY
-        sh "$work/install.sh" --server "$url" --key "$key" --authority "$authority" --all-nodes "${for_hosts[@]}"
+        sh "$work/install.sh" --server "$url" --key "$key" --authority "$authority" "${options[@]}"
     ) | approve_this_host || fail "Not all hosts are connected; see above."
+    mark connected
 }
 
 sum_up() {
@@ -365,6 +376,7 @@ set_up() {
     install_server
     wait_for_server
     read_password
+    done_before=$(marks)
     turn_protection_on
     connect_hosts
 }

@@ -38,8 +38,8 @@ public sealed class SetupScriptTests : IDisposable
                 *apt_get*) [ ! -e apt-fails ] && : >installed ;;
                 *'nanny-api authority'*) cat authority.pem ;;
                 *journalctl*) echo "First administrator: user name 'admin', password 'first-one'. It is not shown again." ;;
-                *'echo new'*) [ -e mark ] || echo new ;;
-                *touch*) : >mark ;;
+                *'echo setup-'*) echo setup-* ;;
+                *': >/etc/nannyorleans/'*) local script=${*: -2:1}; : >"${script##*/}" ;;
             esac
         }
         curl() {
@@ -98,7 +98,7 @@ public sealed class SetupScriptTests : IDisposable
             + @".*""snapshot-or-backup"".*/api/protections/default.*user_code=OWN-CODE",
             Calls);
         Assert.Contains(
-            $"install.sh --server https://192.0.2.7:8443 --key {Key} --authority {authority} --all-nodes --watch-only --update-commands "
+            $"install.sh --server https://192.0.2.7:8443 --key {Key} --authority {authority} --watch-only --update-commands --all-nodes "
             + "proxy=\n",
             Calls);
         Assert.DoesNotMatch("OTHER-CODE|first-one|Bearer|pct [a-z]+ 100", Calls);
@@ -169,14 +169,27 @@ public sealed class SetupScriptTests : IDisposable
         Assert.Matches("(?s)Password: +first-one.*Not all hosts are connected", await Ends(1));
         Assert.Matches("(?s)pct start 117.*apt_get.*protections/default.*user_code=OWN-CODE", Calls);
         Assert.DoesNotContain("pct create", Calls);
+
+        File.Delete(directory.PathOf("pve2-is-off"));
+        await Ends(0);
+        Assert.Contains("--all-nodes", Calls);
     }
 
     [Fact]
-    public async Task A_second_run_leaves_the_server_and_a_protection_that_was_removed()
+    public async Task A_second_run_leaves_the_server_its_protection_and_what_the_hosts_allow()
     {
         await Ends(0);
-        Assert.Contains("first-one", await Ends(0, "--memory 512"));
-        Assert.DoesNotMatch("pct (create|start|set)|apt_get|key.gpg|protections|/device", Calls);
+        Assert.Matches("(?s)keeps what it allows.*first-one", await Ends(0, "--memory 512 --update-commands"));
+        Assert.DoesNotMatch("pct (create|start|set)|apt_get|key.gpg|protections|/device|--all-nodes|--update-commands", Calls);
+    }
+
+    [Fact]
+    public async Task A_new_host_of_the_cluster_gets_the_options_and_the_other_hosts_are_left_alone()
+    {
+        await Ends(0);
+        File.Delete(directory.PathOf("agent"));
+        await Ends(0, "--watch-only");
+        Assert.Contains($"--authority {authority} --watch-only proxy=", Calls);
     }
 
     [Fact]
