@@ -13,7 +13,8 @@ internal static class SecurityHeaders
         ("Content-Security-Policy", $"{Http.Pages.Sources}; form-action 'self'; frame-ancestors 'none'; base-uri 'none'"),
         ("X-Content-Type-Options", "nosniff"),
         ("X-Frame-Options", "DENY"), // for what does not know frame-ancestors
-        ("Referrer-Policy", "no-referrer"), // a code is in the address of its page
+        // A code is in the address of its page. With no-referrer a form's Origin is "null", and plain HTTP has no Sec-Fetch-Site.
+        ("Referrer-Policy", "same-origin"),
         ("Permissions-Policy", "camera=(), display-capture=(), geolocation=(), microphone=(), payment=(), usb=()"),
         ("Cross-Origin-Opener-Policy", "same-origin"),
         ("Cross-Origin-Resource-Policy", "same-origin"),
