@@ -24,6 +24,9 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
     /// <summary>Debian with Ceph's daemons and its client.</summary>
     public const string Ceph = "ceph";
 
+    /// <summary>Under the containers of `pct create`.</summary>
+    private const string Template = "template";
+
     private const string Host = "host-";
 
     /// <summary>What can be asked for: plain Debian by release, and what stands on it.</summary>
@@ -33,6 +36,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         .. PlannedGuest.Families.Except(["apt"]),
         .. PveRelease.All.Select(release => Host + release.Name),
         Systemd,
+        Template,
         .. DebianLayer.All.Select(layer => layer.Name),
         .. Debian12Layer.All.Select(layer => layer.Name),
         ThinPool,
@@ -76,6 +80,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
 
         var lab = await new BaseRootfs(systems, mirror).Ready(cancellationToken);
         if (name is Lab) { return lab; }
+        if (name is Template) { return PackageLayers.Over(lab, PackageLayers.OfTemplate); }
         if (name is GuestAgent)
         {
             string[] arguments = [mirror ?? DebianSystem.Mirror(), BaseRootfs.Release];

@@ -5,6 +5,9 @@ namespace NannyOrleans.Lab.Base;
 /// <summary>Debian with systemd and the packages that a plan names, each with its services enabled as Debian installs them.</summary>
 internal static class PackageLayers
 {
+    /// <summary>What Debian's template has beyond systemd, as far as tests need it.</summary>
+    public const string OfTemplate = "ca-certificates";
+
     private const string Name = "packages";
 
     /// <summary>The layers and their base, as overlayfs takes them. They are made first when they are not there.</summary>

@@ -124,7 +124,7 @@ internal sealed class Clones(LabHost host, Arguments arguments)
         foreach (var (index, (key, volume, _)) in volumes.OrderBy(one => one.Key is not "rootfs").Index())
         {
             said += $"create {(isFull ? "full clone of mountpoint" : "linked clone of mount point")} {key} ({volume})\n";
-            copy = copy.With(key, NewVolume(storage ?? volume.Split(':')[0], newId, index) + source[key]![volume.Length..]);
+            copy = copy.With(key, NewVolume(host, storage ?? volume.Split(':')[0], newId, index) + source[key]![volume.Length..]);
             Save(newId, copy);
         }
 
@@ -155,14 +155,14 @@ internal sealed class Clones(LabHost host, Arguments arguments)
             .With("description", arguments.Options.GetValueOrDefault("description")?.TrimEnd('\n') ?? source.Description);
     }
 
-    private string NewVolume(string on, int newId, int index) => TypeOf(on) switch
+    public static string NewVolume(LabHost host, string on, int newId, int index) => TypeOf(host, on) switch
     {
         "zfspool" => $"{on}:subvol-{newId}-disk-{index}",
         "lvmthin" or "lvm" or "rbd" => $"{on}:vm-{newId}-disk-{index}",
         _ => $"{on}:{newId}/vm-{newId}-disk-{index}.raw",
     };
 
-    private string? TypeOf(string id) => Storages.ReadFile(host.EtcPve).FirstOrDefault(one => one.Id == id)?.Type;
+    private static string? TypeOf(LabHost host, string id) => Storages.ReadFile(host.EtcPve).FirstOrDefault(one => one.Id == id)?.Type;
 
     private bool IsFull(GuestConf original) => arguments.Is("full", unlessGiven: original["template"] is not "1");
 

@@ -120,6 +120,7 @@ internal static class PveCommand
             "pve8to9" => new Pve8to9(host).Run(words),
             "pvecm" => new Corosync(host).Pvecm(words),
             "pvesm" => new Pvesm(host).Run(words),
+            "pveam" => new Templates(host).Pveam(words),
             "lvs" => new ThinPools(host).List(words),
             "lvcreate" => new ThinPools(host).Create(words),
             "vzdump" => new Backups(host).Dump(words),

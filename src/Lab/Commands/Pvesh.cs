@@ -48,6 +48,7 @@ internal sealed class Pvesh(LabHost host)
         if (arguments.Rest.Count is 0) { return new Answer.Ends(255, "", $"400 not enough arguments\n{Get.Usage}\n"); }
         var path = words[1 + arguments.Rest[0]];
         var format = arguments.Options.GetValueOrDefault("output-format", "text");
+        if (format is "text" && path is "/cluster/nextid") { return Answer.Says($"{Ask(path, arguments).Value}\n"); }
         if (format is not ("json" or "json-pretty")) { return Answer.Dies(255, $"nanny-lab: `pvesh --output-format {format}` is not in this lab, json and json-pretty are"); }
         var result = Ask(path, arguments);
         if (result.Failure is { } failure) { return failure; }

@@ -9,11 +9,8 @@ internal sealed class Pvesm(LabHost host)
 
     public Answer Run(string[] words) => words switch
     {
-        ["status"] => Table(
-            "Name Type Status Total Used Available",
-            host.Status.StoragesOf(host.EtcPve, host.Name).Select(one => one.Total is { } total
-                ? $"{one.Id} {one.Type} active {total >> 10} {one.Used >> 10} {(total - one.Used) >> 10}"
-                : $"{one.Id} {one.Type} inactive 0 0 0")),
+        ["status"] => Status(null),
+        ["status", "--content", var content] => Status(content),
         ["list" or "free", var name, ..] when Storages.Refusal(Storages.ReadFile(host.EtcPve), name.Split(':')[0], host.Name) is { } no =>
             Answer.Dies(255, no),
         ["list", var storage, ..] => Table(
@@ -23,6 +20,14 @@ internal sealed class Pvesm(LabHost host)
         ["free", var volume] => Free(volume),
         _ => Answer.Dies(255, "nanny-lab: of `pvesm` only status, list and free are in this lab"),
     };
+
+    private Answer Status(string? content) => Table(
+        "Name Type Status Total Used Available",
+        host.Status.StoragesOf(host.EtcPve, host.Name)
+            .Where(one => content is null || one.Content.Split(',').Contains(content))
+            .Select(one => one.Total is { } total
+                ? $"{one.Id} {one.Type} active {total >> 10} {one.Used >> 10} {(total - one.Used) >> 10}"
+                : $"{one.Id} {one.Type} inactive 0 0 0"));
 
     private Answer Free(string volume)
     {

@@ -11,7 +11,7 @@ internal static class HostRoot
     private static readonly string[] PvePrograms =
     [
         "sbin/pct", "sbin/qm", "sbin/ha-manager", "sbin/corosync-quorumtool", "bin/pveversion", "bin/pvesh", "bin/pvecm", "bin/systemctl", "bin/ceph",
-        "bin/vzdump", "sbin/pvesm", "sbin/qmrestore", "sbin/proxmox-boot-tool", "sbin/lvs", "sbin/lvcreate",
+        "bin/vzdump", "sbin/pvesm", "sbin/qmrestore", "sbin/proxmox-boot-tool", "sbin/lvs", "sbin/lvcreate", "bin/pveam",
     ];
 
     /// <summary>Makes or renews all files of a host that do not depend on its state.</summary>
