@@ -138,7 +138,7 @@ build_tests() {
     if has EndToEnd; then systems+=(systemd docker); fi
     if has EndToEnd Lab; then systems+=(debian12-small); fi
     if has EndToEnd || { has Lab && [[ $size == long ]]; }; then systems+=(ceph); fi
-    if has EndToEnd && [[ $size == long ]]; then systems+=(services debian12-services); fi
+    if has EndToEnd && [[ $size == long ]]; then systems+=(services debian12-services template); fi
     if has Scripts; then systems+=(bookworm); fi
     if needs_thin_pool; then systems+=(thin-pool zfs guest-agent); fi
     if [[ ${#systems[@]} -gt 0 ]]; then
@@ -178,7 +178,7 @@ install_test_packages() {
     if has Api Chaos Dashboard Deploy EndToEnd Lab Silo; then
         # prometheus for promtool, a mail server, a clock that is set, and Compose for its opinion of compose.yaml.
         packages+=(clang zlib1g-dev curl iproute2 jq python3-aiosmtpd libfaketime docker-compose)
-        if has Dashboard Deploy; then packages+=(chromium-headless-shell); fi
+        if has Dashboard Deploy || { has EndToEnd && [[ $size == long ]]; }; then packages+=(chromium-headless-shell); fi
         need_servers postgresql-15 haproxy nginx prometheus
     elif has Scenarios; then
         need_servers postgresql-15

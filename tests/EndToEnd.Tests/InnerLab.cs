@@ -64,6 +64,16 @@ internal static class InnerLab
             """);
     }
 
+    /// <summary>Makes the machine pve9 also for the commands of an agent that is installed later, from its package.</summary>
+    public static async Task PrepareForPackagedAgent(this SystemdMachine machine)
+    {
+        await machine.Write("/usr/local/sbin/nannyagent", $"#!/bin/sh\nPATH={Path} exec /usr/bin/nannyagent --root {Host} \"$@\"");
+        await machine.Succeed($"""
+            chmod +x /usr/local/sbin/nannyagent && mkdir -m 700 /var/lib/nannyagent && ln -s {Host}/etc/pve /etc/
+            ln -s /etc/nannyagent {Host}/etc/ && ln -s /var/lib/nannyagent {Host}/var/lib/
+            """);
+    }
+
     /// <summary>Runs a command in one of pve9's containers.</summary>
     public static Task<string> Inside(this SystemdMachine machine, int vmid, string[] command) =>
         machine.Succeed($"PATH={Path} pct exec {vmid} -- {string.Join(' ', command.Select(Quoted))}");

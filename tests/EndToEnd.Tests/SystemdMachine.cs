@@ -22,11 +22,18 @@ internal sealed class SystemdMachine : IAsyncDisposable
 
     private SystemdMachine(string directory) => this.directory = directory;
 
+    /// <summary>The file with which <c>nsenter --net</c> gets into its network.</summary>
+    public string Network => $"{Path.GetDirectoryName(root)}/ns/net";
+
     /// <summary>Boots one whose packages come from an own repository at <c>/srv/repo</c> alone. Its security archive is empty.</summary>
     /// <param name="server">The address of the agent's server; null for a machine with nothing of ours, and no .NET.</param>
     /// <param name="shared">Directories of this machine that are in that one, too, read-only, and where they are there.</param>
     public static async Task<SystemdMachine> Boot(string? server, params (string Here, string There)[] shared) =>
         await Boot(await DebianBase.Path("systemd"), [], server, shared);
+
+    /// <summary>Boots an empty one with a network of its own, which has only a loopback interface.</summary>
+    public static async Task<SystemdMachine> BootAlone(params (string Here, string There)[] shared) =>
+        await Boot(await DebianBase.Path("systemd"), [], null, shared, network: "empty");
 
     /// <summary>Boots one that also has the lab's Docker. Its units are masked: they would use this machine's network.</summary>
     public static async Task<SystemdMachine> BootWithDocker(string server)
@@ -35,7 +42,8 @@ internal sealed class SystemdMachine : IAsyncDisposable
         return await Boot(lower, ["containerd.service", "docker.service", "docker.socket", "docker-registry.service"], server, []);
     }
 
-    private static async Task<SystemdMachine> Boot(string lower, string[] masked, string? server, (string Here, string There)[] shared)
+    private static async Task<SystemdMachine> Boot(
+        string lower, string[] masked, string? server, (string Here, string There)[] shared, string network = "none")
     {
         var machine = new SystemdMachine(Directory.CreateTempSubdirectory("nanny-systemd-").FullName);
         var own = $"{machine.directory}/{Name}";
@@ -56,7 +64,8 @@ internal sealed class SystemdMachine : IAsyncDisposable
             lxc.mount.entry = proc dev/.lxc/proc proc create=dir,optional 0 0
             lxc.mount.entry = sys dev/.lxc/sys sysfs create=dir,optional 0 0
             lxc.cap.drop = mac_admin mac_override sys_module sys_rawio sys_time
-            lxc.net.0.type = none
+            lxc.net.0.type = {network}
+            lxc.pty.max = 1024
             lxc.init.cmd = /lib/systemd/systemd
             lxc.signal.halt = SIGRTMIN+3
 

@@ -17,18 +17,21 @@ internal sealed class Chromium : IAsyncDisposable
 
     public IBrowser Browser { get; }
 
-    public static async Task<Chromium> Start()
+    /// <summary>Starts it.</summary>
+    /// <param name="program">Its program, or a script that starts it.</param>
+    /// <param name="address">The one address that it reaches.</param>
+    public static async Task<Chromium> Start(string program = Path, string address = "127.0.0.1")
     {
         var driver = await Playwright.CreateAsync();
         return new(driver, await driver.Chromium.LaunchAsync(new()
         {
-            ExecutablePath = Path,
+            ExecutablePath = program,
             Args =
             [
                 "--no-sandbox", // it does not run as root with one
                 "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
                 "--disable-dev-shm-usage", // a container's is too small for many pages
-                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                $"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE {address}",
             ],
         }));
     }

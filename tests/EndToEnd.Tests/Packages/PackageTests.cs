@@ -261,12 +261,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
     {
         var guests = Enumerable.Range(Guest, Containers).Select(vmid => $"guest {vmid} lxc pve{9 - (vmid % 3)} on packaged-{vmid}");
         await machine.StartLab("/usr/bin/nannyagent", ["host 2 pve8 10.97.0.12", "host 3 pve7 10.97.0.13", .. guests]);
-        await machine.Write(
-            "/usr/local/sbin/nannyagent", $"#!/bin/sh\nPATH={InnerLab.Path} exec /usr/bin/nannyagent --root {InnerLab.Host} \"$@\"");
-        await machine.Succeed($"""
-            chmod +x /usr/local/sbin/nannyagent && mkdir -m 700 /var/lib/nannyagent && ln -s {InnerLab.Host}/etc/pve /etc/
-            ln -s /etc/nannyagent {InnerLab.Host}/etc/ && ln -s /var/lib/nannyagent {InnerLab.Host}/var/lib/
-            """);
+        await machine.PrepareForPackagedAgent();
     }
 
     private async Task SignIn(string password) => token = (string)JsonNode.Parse(await machine.Succeed(

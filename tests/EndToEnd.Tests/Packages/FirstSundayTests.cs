@@ -1,0 +1,314 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using CliWrap;
+using CliWrap.Buffered;
+using Microsoft.Playwright;
+using NannyOrleans.Browsing;
+using NannyOrleans.Scripts.Tests;
+using static Microsoft.Playwright.Assertions;
+
+namespace NannyOrleans.EndToEnd.Tests.Packages;
+
+/// <summary>From a host with nothing of ours to a Sunday on which all kinds of updates are installed: one line and a few clicks.</summary>
+/// <remarks>
+/// Packages, apt, systemd, LXC, Docker, TLS and the browser are real. Proxmox VE's commands, the template and the VM are the lab's, the
+/// helper script is our own, and the clocks of server and agent are set forward. The network has no way out, and no DHCP.
+/// </remarks>
+[Collection(nameof(PackageTests))]
+public sealed class FirstSundayTests : IDisposable
+{
+    private const int Web = 100;
+    private const int Shop = 101;
+    private const int Wiki = 102;
+    private const int ItsOwn = 103;
+    private const int Vm = 201;
+
+    private const string Address = "10.99.0.103";
+    private const string Url = $"https://{Address}:8443";
+    private const string Repository = "http://10.99.255.254/repo";
+    private const string Lab = $"/opt/lab/nanny-lab --dir {SystemdMachine.Lab}/pve";
+
+    // "Advanced" and "Proceed" on the warning of an unknown authority. A browser without a window has no such page.
+    private const int ClicksOfTheWarning = 2;
+
+    // The storages are those of Proxmox VE's installer, and the host has an address on its bridge.
+    private const string Host = $$"""
+        set -e
+        printf 'dir: local\n\tcontent iso,vztmpl,backup\n\nlvmthin: local-lvm\n\tthinpool data\n\tvgname pve\n\tcontent rootdir,images\n' |
+            {{Lab}} write storage.cfg
+        for id in 100 101 102; do {{Lab}} conf $id rootfs local-lvm:vm-$id-disk-0,size=4G; done
+        {{Lab}} conf 201 scsi0 local-lvm:vm-201-disk-0,size=32G
+        for program in sbin/pct sbin/qm sbin/pvesm bin/pvesh bin/pveam; do ln -s {{InnerLab.Host}}/usr/$program /usr/local/sbin/; done
+        bridge=$({{Lab}} serve repo /opt/repo)
+        ip link add name vmbr0 type veth peer name host netns "$bridge"
+        nsenter --net="$bridge" ip link set dev host master vmbr0 up
+        ip address add 10.99.255.11/16 dev vmbr0
+        ip link set dev vmbr0 up
+        rm -f /usr/sbin/policy-rc.d /etc/apt/sources.list
+        cp -r /opt/apt/sources.list* /etc/apt/ # the lab finds its template by the mirror that it was made from
+        """;
+
+    private const string ComposeProject = """
+        lab-image shop:1 one
+        mkdir -p /opt/shop; cd /opt/shop
+        echo 'services: {web: {image: "127.0.0.1:5000/shop:1", network_mode: host, restart: unless-stopped}}' >compose.yaml
+        docker compose up -d
+        lab-image shop:1 two
+        """;
+
+    private const string HelperScript = """
+        mkdir -p /srv/www/main/ct
+        echo 'echo 2.0 >~/.my-wiki' >/srv/www/main/ct/wiki.sh
+        echo 1.0 >/root/.my-wiki
+        echo 'bash -c "$(curl -fsSL http://127.0.0.1:8000/main/ct/wiki.sh)"' >/usr/bin/update
+        setsid busybox httpd -p 127.0.0.1:8000 -h /srv/www </dev/null >/dev/null 2>&1
+        """;
+
+    private readonly DataDirectory directory = new();
+    private SystemdMachine machine = null!;
+    private string password = string.Empty;
+    private string token = string.Empty;
+
+    public void Dispose() => directory.Dispose();
+
+    [Long]
+    [Fact]
+    public async Task One_line_and_ten_clicks_update_a_container_an_image_a_helper_script_and_a_VM_under_protection()
+    {
+        Cluster.NeedContainers();
+        var key = await BuildRepository();
+        await DebianBase.Path("template");
+        await DebianBase.Path("docker");
+        await using var booted = machine = await SystemdMachine.BootAlone([(directory.PathOf("repo"), "/opt/repo"), .. InnerLab.Shared]);
+        await MakeHost();
+        string[] before = ["1.18.0", "one", "1.0", "1.18.0"];
+        Assert.Equal(before, await Versions());
+
+        var line = $"curl -fsSL {Repository}/setup.sh | bash -s -- --key {key} --repository {Repository} --ip {Address}/16 "
+            + "--update-commands --yes";
+        var clock = Stopwatch.StartNew();
+        var said = await Run(line);
+        Note($"The line took {clock.Elapsed.TotalSeconds:F0} s:\n{said}");
+        await Its_last_words_lead_to_a_server_that_protects_and_runs_nothing_of_others(said);
+
+        var clicks = await GoThroughTheChecklist();
+        Note($"Clicks: {clicks}");
+        Assert.InRange(clicks, 1, 10);
+        Assert.Equal(before, await Versions());
+
+        await AwaitSunday();
+        Assert.Equal(["1.24.0", "two", "2.0", "1.24.0"], await Versions());
+        await The_line_run_again_changes_nothing(line);
+    }
+
+    private async Task<string> BuildRepository()
+    {
+        string[] options =
+        [
+            "--repository", directory.PathOf("repo"), "--sign", directory.PathOf("release.key"), "--version", Releases.Old,
+            "--programs", $"{BuiltProgram.Repository}/artifacts",
+        ];
+        var built = await Cli.Wrap($"{BuiltProgram.Repository}/nanny").WithArguments(["package", .. options])
+            .WithEnvironmentVariables(variables => variables.Set("NANNY_COMPRESSOR", "none")).ExecuteBufferedAsync();
+        return Regex.Match(built.StandardOutput, "release key: ([0-9a-f]{64})").Groups[1].Value;
+    }
+
+    private async Task MakeHost()
+    {
+        await machine.StartLab(
+            "/usr/bin/nannyagent",
+            [
+                $"guest {Web} lxc pve9 on web", $"guest {Shop} lxc pve9 on shop docker", $"guest {Wiki} lxc pve9 on wiki docker",
+                $"guest {Vm} qemu pve9 on cloud",
+            ]);
+        await machine.PrepareForPackagedAgent();
+        await machine.Install(new Package("pve-container", "6.1.10"));
+        await machine.Succeed(Host);
+        await machine.Inside(Shop, ["sh", "-ec", ComposeProject]);
+        await machine.Inside(Wiki, ["sh", "-ec", HelperScript]);
+    }
+
+    // Read beside the agent: the container's package, the image, the application and the VM's package.
+    private async Task<string[]> Versions()
+    {
+        var inVm = JsonNode.Parse(await machine.Succeed($"qm guest exec {Vm} -- cat /usr/share/lab-web/version"))!;
+        string[] read =
+        [
+            await machine.Inside(Web, ["cat", "/usr/share/lab-web/version"]),
+            await machine.Inside(Shop, ["docker", "exec", "shop-web-1", "/bin/busybox", "cat", "/version"]),
+            await machine.Inside(Wiki, ["cat", "/root/.my-wiki"]),
+            $"{inVm["out-data"]}",
+        ];
+        return [.. read.Select(version => version.Trim())];
+    }
+
+    // The line may take longer than the limit of one command.
+    private async Task<string> Run(string line)
+    {
+        await using var running = machine.Start($"{line} 2>&1; echo \"ended with $?\"");
+        await Waiting.Until(
+            () => Task.FromResult(running.Log), log => log.Contains("ended with "), "the line to end", TimeSpan.FromMinutes(10));
+        Assert.True(running.Log.Contains("ended with 0"), running.Log);
+        return running.Log;
+    }
+
+    private async Task Its_last_words_lead_to_a_server_that_protects_and_runs_nothing_of_others(string said)
+    {
+        var end = Regex.Match(said, @"Address: +(\S+)\s+Authority: +(\S+).*\s+User name: +admin\s+Password: +(\S+)");
+        Assert.Equal(Url, end.Groups[1].Value);
+        password = end.Groups[3].Value;
+        var pinned = await machine.Succeed("openssl x509 -in /etc/nannyagent/authority.pem -outform der | sha256sum");
+        Assert.Equal(end.Groups[2].Value, pinned[..64]);
+        Assert.Contains($"api_url: {Url}\n", await machine.Succeed("cat /etc/nannyagent/config.yml"));
+
+        await SignIn();
+        Assert.Equal("snapshot-or-backup", $"{(await Ask("/api/protections/default"))["spec"]!["method"]}");
+        Assert.Empty((await Ask("/api/schedules")).AsArray());
+        Assert.Empty((await Ask("/api/guest-settings")).AsArray());
+        Assert.False((bool)(await Ask("/api/advisories"))["download"]!);
+        Assert.Matches(
+            $@"(?s)^nannyorleans:.*{Repository} \./ Packages.*nannyctl:.*{Repository} \./ Packages",
+            await machine.Inside(ItsOwn, ["apt-cache", "policy", "nannyorleans", "nannyctl"]));
+    }
+
+    // All that is pressed goes through Click, also the fields that are typed in.
+    private async Task<int> GoThroughTheChecklist()
+    {
+        var program = directory.PathOf("browser");
+        await File.WriteAllTextAsync(program, $"#!/bin/sh\nexec nsenter --net={machine.Network} {Chromium.Path} \"$@\"\n");
+        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        await using var chromium = await Chromium.Start(program, Address);
+        var page = await chromium.Browser.NewPageAsync(new() { IgnoreHTTPSErrors = true, TimezoneId = "UTC" });
+        var patience = (float)Waiting.Limit.TotalMilliseconds;
+        page.SetDefaultTimeout(patience);
+        var clicks = ClicksOfTheWarning;
+
+        await page.GotoAsync(Url);
+        await Type("User name", "admin");
+        await Type("Password", password);
+        await Click(Button("Sign in"));
+        await page.Locator(Chromium.Live).WaitForAsync(new() { State = WaitForSelectorState.Attached });
+        var list = page.GetByRole(AriaRole.Region, new() { Name = "Get started" });
+        await Click(Button("Set up"));
+        await Shows("next run on Sun ");
+        await Shows("1 VM, 1 Compose project, 1 helper script");
+        await Click(Button("Update these too"));
+        await Expect(Button("Update these too")).ToHaveCountAsync(0, new() { Timeout = patience });
+
+        // The other answer is one click too, and needs the internet.
+        await Click(Button("Leave off"));
+        await Shows("4 of 5 done");
+        await The_plain_port_lets_a_browser_sign_in_too(chromium);
+        return clicks;
+
+        ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+        Task Shows(string text) => Expect(list).ToContainTextAsync(text, new() { Timeout = patience });
+
+        Task Click(ILocator place)
+        {
+            clicks++;
+            return place.ClickAsync();
+        }
+
+        async Task Type(string label, string text)
+        {
+            await Click(page.GetByLabel(label, new() { Exact = true }));
+            await page.Keyboard.TypeAsync(text);
+        }
+    }
+
+    // Only here is the server's address not localhost, which a browser treats like HTTPS.
+    private async Task The_plain_port_lets_a_browser_sign_in_too(Chromium chromium)
+    {
+        var page = await chromium.Browser.NewPageAsync();
+        page.SetDefaultTimeout((float)Waiting.Limit.TotalMilliseconds);
+        await page.GotoAsync($"http://{Address}:8090");
+        await page.GetByLabel("User name").FillAsync("admin");
+        await page.GetByLabel("Password", new() { Exact = true }).FillAsync(password);
+        await page.Keyboard.PressAsync("Enter");
+        await page.Locator(Chromium.Live).WaitForAsync(new() { State = WaitForSelectorState.Attached });
+    }
+
+    // Nobody starts the run: the clocks are set to a minute before it.
+    private async Task AwaitSunday()
+    {
+        var start = (DateTimeOffset)(await Ask("/api/schedules/guests"))["next"]!["start"]!;
+        Assert.Equal((DayOfWeek.Sunday, 3), (start.UtcDateTime.DayOfWeek, start.UtcDateTime.Hour));
+        await SetClocks(Math.Max(0, (long)(start - DateTimeOffset.UtcNow).TotalSeconds - 60));
+        await SignIn();
+
+        var runs = await Waiting.Until(
+            () => AskLater("/api/schedules/guests/runs"),
+            all => all.AsArray().Any(one => one!["ended_at"] is not null),
+            "Sunday's run to end",
+            TimeSpan.FromMinutes(12));
+        var run = await Ask($"/api/schedules/guests/runs/{Assert.Single(runs.AsArray())!["id"]}");
+        Note($"{run}");
+        var updated = new List<string>();
+        foreach (var target in run["targets"]!.AsArray().Where(target => target!["operation_id"] is not null))
+        {
+            var task = await Ask($"/api/patches/{target!["operation_id"]}");
+            Assert.True($"{task["status"]}" is "succeeded", $"{task}");
+            if (task["packages"] is JsonArray { Count: > 0 })
+            {
+                Assert.True(task["evidence"]?["snapshot"] is not null, $"No snapshot: {task}");
+                updated.Add($"{task["name"]} {task["source"] ?? "packages"}");
+            }
+        }
+
+        Assert.Superset(new HashSet<string> { "web packages", "shop compose", "wiki application", "cloud packages" }, updated.ToHashSet());
+        foreach (var vmid in (int[])[Web, Shop, Wiki, Vm])
+        {
+            Assert.Contains("nanny-", await machine.Succeed($"{(vmid is Vm ? "qm" : "pct")} listsnapshot {vmid}"));
+        }
+    }
+
+    private async Task SetClocks(long secondsAhead)
+    {
+        var unit = $"""
+            [Service]
+            Environment=LD_PRELOAD=/usr/lib/faketime.so FAKETIME=+{secondsAhead} FAKETIME_DONT_FAKE_MONOTONIC=1
+            Environment=FAKETIME_FORCE_MONOTONIC_FIX=0
+            """;
+        File.Copy("/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1", directory.PathOf("repo/faketime.so"));
+        await machine.Write("/etc/systemd/system/nannyagent.service.d/clock.conf", unit);
+        await machine.Succeed($"""
+            set -e
+            systemctl stop nannyagent
+            {Lab} clock {secondsAhead}
+            cp /opt/repo/faketime.so /usr/lib/
+            pct exec {ItsOwn} -- sh -c 'cat >/usr/lib/faketime.so' </usr/lib/faketime.so
+            pct exec {ItsOwn} -- sh -ec 'cd /etc/systemd/system; mkdir -p nanny-api.service.d; cat >nanny-api.service.d/clock.conf
+                systemctl daemon-reload; systemctl restart nanny-api' </etc/systemd/system/nannyagent.service.d/clock.conf
+            systemctl daemon-reload
+            systemctl start nannyagent
+            """);
+    }
+
+    private async Task The_line_run_again_changes_nothing(string line)
+    {
+        await machine.Succeed($"{Curl("/api/protections/default")} --request DELETE");
+        Assert.Matches($"(?s)Container {ItsOwn} on pve9 is from an earlier run.*Already registered.*{password}", await Run(line));
+        Assert.Empty((await Ask("/api/protections")).AsArray());
+        Assert.Equal("4\n", await machine.Succeed("ls /etc/pve/lxc | wc -l"));
+    }
+
+    private async Task SignIn()
+    {
+        var form = $"grant_type=password&client_id=nanny-cli&scope=api&username=admin&password={password}";
+        token = $"{JsonNode.Parse(await machine.Succeed($"{Curl("/connect/token", isSignedIn: false)} -d '{form}'"))!["access_token"]}";
+    }
+
+    private string Curl(string path, bool isSignedIn = true) =>
+        $"curl -sS --fail-with-body --cacert /etc/nannyagent/authority.pem {Url}{path}"
+        + (isSignedIn ? $" -H 'Authorization: Bearer {token}'" : string.Empty);
+
+    private async Task<JsonNode> Ask(string path) => JsonNode.Parse(await machine.Succeed(Curl(path)))!;
+
+    // Each look starts programs in the machine, so there is a pause between two.
+    private async Task<JsonNode> AskLater(string path) => JsonNode.Parse(await machine.Succeed($"sleep 3; {Curl(path)}"))!;
+
+    private static void Note(string figures) => TestContext.Current.TestOutputHelper!.WriteLine(figures);
+}
