@@ -45,6 +45,18 @@ internal sealed class TimeOption : Option<string?>
     public Moment? Read(ParseResult parsed) =>
         parsed.GetValue(this) is { } text ? Moments.Understand(text, ZoneOf(parsed), TimeProvider.System.GetUtcNow(), role).Value : null;
 
+    /// <summary>The end of a range. A day without a year is the next such day after the start.</summary>
+    public Moment? ReadAfter(ParseResult parsed, Moment? start)
+    {
+        var end = Read(parsed);
+        if (start is null || end is null || end.At >= start.At || end.Form is MomentForm.FromNow)
+        {
+            return end;
+        }
+
+        return Moments.Understand(parsed.GetValue(this)!, ZoneOf(parsed), start.At, role).Value ?? end;
+    }
+
     /// <summary>The moment as the API takes it; null when the option is not given.</summary>
     public string? ForServer(ParseResult parsed) => Read(parsed) is { } moment ? Times.ForServer(moment.At) : null;
 

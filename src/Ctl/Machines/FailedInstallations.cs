@@ -45,6 +45,11 @@ internal sealed record FailedInstallations(
         var recent = rollbacks.Where(rollback => now - rollback.CompletedAt < Lately);
         foreach (var rollback in recent.DistinctBy(rollback => rollback.AgentId))
         {
+            if (rollback.Status is OperationStatus.Succeeded or OperationStatus.Failed && failed is [])
+            {
+                task ??= $"{rollback.Id}";
+            }
+
             if (rollback.Status is OperationStatus.Succeeded)
             {
                 rolledBack.Add(rollback.Name);

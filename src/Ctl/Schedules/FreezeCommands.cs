@@ -40,7 +40,7 @@ internal static class FreezeCommands
         {
             var body = new Body<FreezeSpec>(fields.Read(call.Parsed));
             var first = from.Read(call.Parsed);
-            var last = until.Read(call.Parsed);
+            var last = until.ReadAfter(call.Parsed, first);
             var isZoneGiven = body[spec => spec.TimeZone] is not null;
             var hasRange = first is not null || last is not null;
             if (hasRange)

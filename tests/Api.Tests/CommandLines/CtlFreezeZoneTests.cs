@@ -1,4 +1,6 @@
+using System.CommandLine;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Ctl;
 using NannyOrleans.Ctl.Schedules;
 using NannyOrleans.Readers;
 
@@ -20,6 +22,19 @@ public sealed class CtlFreezeZoneTests
         var end = Moments.Understand(until, TimeZoneInfo.Utc, Some.Noon, MomentRole.PeriodEnd).Value;
         var warning = FreezeRange.OtherZone([null, end], ofServer);
         Assert.Equal(isNamed, warning?.Contains($"your time zone, UTC. The server's is {ofServer}.") is true);
+    }
+
+    [Fact]
+    public void A_last_day_without_a_year_follows_the_first_day()
+    {
+        var year = TimeProvider.System.GetUtcNow().Year + 1;
+        var from = new TimeOption("--from", "The start", MomentRole.Start);
+        var until = new TimeOption("--until", "The end", MomentRole.PeriodEnd);
+        var parsed = new Command("set") { from, until }.Parse(["--from", $"{year}-12-20", "--until", "6 Jan"]);
+
+        var end = until.ReadAfter(parsed, from.Read(parsed));
+
+        Assert.Equal(new DateOnly(year + 1, 1, 6), end!.WholeDay);
     }
 }
 
