@@ -6,6 +6,9 @@ FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 WORKDIR /source
 COPY .editorconfig Directory.Build.props Directory.Packages.props global.json ./
 COPY src src
+# The api has the manual in it.
+COPY docs docs
+COPY UPGRADING.md ./
 RUN dotnet publish src/Api --configuration Release --use-current-runtime --output /out/api \
     && dotnet publish src/Silo --configuration Release --use-current-runtime --output /out/silo
 

@@ -162,6 +162,7 @@ static WebApplication Build(string[] args)
     app.UseExceptionHandler();
     app.UseStatusCodePages();
     app.UseRegistrationLimits(limits);
+    app.UseManualLimits();
     app.UseSignInGate();
     app.Use(SessionCookie.RefuseForeign);
     app.UseAuthentication();

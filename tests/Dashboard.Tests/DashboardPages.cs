@@ -65,7 +65,9 @@ internal static class DashboardPages
         new("person", _ => Task.FromResult($"/people/{Person.Administrator.Name}")),
         new("account", _ => Task.FromResult("/tokens")) { IsForPhones = true },
         new("audit", _ => Task.FromResult("/audit")) { IsForPhones = true },
-        new("help", _ => Task.FromResult("/help")),
+        new("help", _ => Task.FromResult("/help")) { Who = null, IsLive = false, IsForPhones = true },
+        new("help-page", _ => Task.FromResult("/help/first-hour")) { Who = null, IsLive = false, IsForPhones = true },
+        new("help-search", _ => Task.FromResult("/help?q=snapshot")) { Who = null, IsLive = false, IsForPhones = true },
         new("settings", _ => Task.FromResult("/settings")) { IsForPhones = true },
     ];
 

@@ -91,7 +91,8 @@ internal static class SignInPage
             {otherWay}
             <details class="soft"><summary>Can't sign in?</summary>
             <p>An administrator can give you a new password. If you are the only one, run this on the server:</p>
-            <p><code>nanny-api reset-password NAME</code></p></details>
+            <p><code>nanny-api reset-password NAME</code></p>
+            <p>The manual has more: <a href="/help/troubleshooting">When something is wrong</a></p></details>
             """,
             status);
     }

@@ -6,6 +6,7 @@ using MudBlazor;
 using MudBlazor.Services;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Dashboard.Calls;
+using NannyOrleans.Api.Dashboard.Manual;
 using NannyOrleans.Api.Dashboard.Pages;
 using NannyOrleans.Api.Dashboard.Shell;
 
@@ -73,6 +74,7 @@ internal static class DashboardSetup
     {
         // By this program's own name: what starts it may be another, as the dispatch benchmark is.
         app.MapStaticAssets($"{typeof(Root).Assembly.GetName().Name}.staticwebassets.endpoints.json").AllowAnonymous();
+        app.MapManual();
         app.MapRazorComponents<Root>().AddInteractiveServerRenderMode(server => server.ContentSecurityFrameAncestorsPolicy = null).RequireAuthorization(Policies.Dashboard);
     }
 

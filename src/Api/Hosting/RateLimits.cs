@@ -17,7 +17,7 @@ internal static class RateLimits
     /// <summary>Addresses fall into so many places: there are more networks than memory. Which share one nobody can foretell.</summary>
     private const int Places = 16 * 1024;
 
-    /// <summary>Needed by both of the others.</summary>
+    /// <summary>Needed by the others.</summary>
     public static void AddRateLimits(this IServiceCollection services) => services.AddRateLimiter(_ => { });
 
     /// <summary>Device codes and their page, before anything looks at the request.</summary>
@@ -32,6 +32,22 @@ internal static class RateLimits
             PartitionedRateLimiter.Create<HttpContext, int>(http => StoresCode(http.Request.Path)
                 ? RateLimitPartition.GetTokenBucketLimiter(0, _ => together)
                 : RateLimitPartition.GetNoLimiter(Unlimited)))));
+    }
+
+    /// <summary>The manual, which everybody may read. Each of its pages is made when it is asked for.</summary>
+    public static void UseManualLimits(this IApplicationBuilder app)
+    {
+        var each = Bucket(atOnce: 200, tokens: 10, TimeSpan.FromSeconds(1));
+        app.UseRateLimiter(Limiter(PartitionedRateLimiter.Create<HttpContext, int>(http =>
+        {
+            if (!http.Request.Path.StartsWithSegments("/help", StringComparison.OrdinalIgnoreCase))
+            {
+                return RateLimitPartition.GetNoLimiter(Unlimited);
+            }
+
+            var place = ClientAddress.Of(http).GetHashCode(StringComparison.Ordinal) & (Places - 1);
+            return RateLimitPartition.GetTokenBucketLimiter(place, _ => each);
+        })));
     }
 
     /// <summary>The API, once it is known who calls.</summary>

@@ -203,7 +203,7 @@ public sealed class AccessTests(SharedServer shared)
 
     // Not in the document: OAuth's own, a page, SignalR, the document itself.
     private static readonly string[] HiddenForEverybody = ["GET /install.sh", "GET /calendar.ics", "GET /packages/InRelease",
-        "GET /authority.pem",
+        "GET /authority.pem", "GET /help",
         "GET /device", "POST /device", "GET /device/done", "POST /connect/device", "POST /connect/token", "POST /connect/revoke",
         "GET /connect/authorize", "POST /connect/authorize", "GET /signin/done", "GET /signin", "POST /signin", "POST /signout"];
 

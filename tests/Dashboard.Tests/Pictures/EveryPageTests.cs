@@ -17,7 +17,7 @@ public sealed class EveryPageTests
         "/release-upgrades", "/host-upgrades",
         "/campaigns", "/campaigns/new", "/schedules", "/schedules?new=true",
         "/calendar", "/groups", "/freezes", "/protection", "/alerts", "/notifications",
-        "/mutes", "/compliance", "/operations", "/settings", "/tokens", "/agents", "/scripts", "/people", "/audit", "/help",
+        "/mutes", "/compliance", "/operations", "/settings", "/tokens", "/agents", "/scripts", "/people", "/audit",
         "/settings/guests", "/settings/guests?scope=default", "/settings/advisories",
         "/vulnerabilities", "/vulnerabilities/CVE-2099-1001", "/installed-packages?name=openssl&below=3.5.4", "/accepted-risks",
     ];
