@@ -145,7 +145,7 @@ public static partial class UpdateLedger
             && !string.IsNullOrWhiteSpace(hold.Reason)
             && !hold.Id.StartsWith("group:", StringComparison.Ordinal) // the server writes its reason
             && HoldChecks.Covers(hold.PackageNames.Where(name => SourceName.IsPrefixOf(ended.Source, name)), item.Name));
-        var canBeAccepted = item is { IsUnknown: true, WasNewer: false, State: not ApplicationState.RateLimited } or { HasOldTag: true };
+        var canBeAccepted = item is { IsUnknown: true, WasNewer: false } or { HasOldTag: true };
         var longest = canBeAccepted ? accepting.MaxBy(hold => hold.ExpiresAt ?? DateTimeOffset.MaxValue) : null;
         return item with { Held = holds is not [], Accepted = Cut(longest?.Reason, LongestAcceptance), AcceptedUntil = longest?.ExpiresAt };
     }

@@ -70,6 +70,22 @@ public sealed class ApplicationFacetTests
         Assert.Contains(Web.Name, Judged().Reason, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(ApplicationState.Unauthorized)]
+    [InlineData(ApplicationState.RateLimited)]
+    [InlineData(ApplicationState.NoAnswer)]
+    public void Whatever_its_registry_says_a_hold_accepts_an_image_unless_a_newer_one_is_known(ApplicationState state)
+    {
+        Take(Sees("compose"), Held(Web with { State = state }));
+        Assert.Equal(FacetState.Fine, Judged().State);
+
+        Take(Held(Web with { State = ApplicationState.Newer, Newest = "2" }));
+        Take(Held(Web with { State = state }));
+        Assert.NotEqual(FacetState.Fine, Judged().State);
+
+        OperationRecord Held(ApplicationSeen item) => Check(Db, item) with { Exceptions = [new("hold", [Web.Name], "a private image")] };
+    }
+
     [Fact]
     public void An_acceptance_ends_with_its_hold_without_another_check()
     {
