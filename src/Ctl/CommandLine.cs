@@ -33,7 +33,7 @@ internal static class CommandLine
     private const string Description = """
         NannyOrleans from a terminal. Sign in with login, or put a token into the environment variable NANNY_TOKEN.
 
-        Exit codes: 0 done, 1 failed or refused, 2 wrong usage or value, 3 partly done, 130 you stopped watching.
+        Exit codes: 0 done, 1 failed or refused, 2 wrong usage or value, 3 to 5 not all is done, well or known, 130 you stopped watching.
         """;
 
     private static readonly Option<Uri> Url = new("--url", "--server")

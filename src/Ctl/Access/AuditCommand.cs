@@ -33,7 +33,9 @@ internal static class AuditCommand
             ("result", new("--result") { Description = "The result, such as done or forbidden.", HelpName = "RESULT" }),
         };
         var since = new TimeOption("--since", "From when, or how far back", MomentRole.Past);
-        var until = new TimeOption("--until", "Only entries before this day or time", MomentRole.Past);
+
+        // The name --until is released. In all other commands it includes its day.
+        var until = new TimeOption("--before", "Only entries before this day or time", MomentRole.Past) { Aliases = { "--until" } };
         var export = new Option<string?>("--export")
         {
             Description = "Save all entries of that time, with their hashes: as CSV if the file's name ends with .csv, else as JSON lines.",
@@ -62,7 +64,7 @@ internal static class AuditCommand
             {
                 if (query.Any(filter => filter.Value is not null))
                 {
-                    throw CtlFailure.Usage("--export saves all entries of a time. Only --since and --until go with it.");
+                    throw CtlFailure.Usage("--export saves all entries of a time. Only --since and --before go with it.");
                 }
 
                 var address = NannyServer.Address("api/audit/export", [.. period, ("format", Downloads.FormatOf(file, "csv"))]);

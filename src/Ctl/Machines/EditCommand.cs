@@ -33,7 +33,10 @@ internal static class EditCommand
         var notes = Text("--notes", "TEXT", "Notes for others to read. 'none' removes them.");
         var family = Text("--family", "FAMILY", "Update it as this family, such as debian. 'none' detects it again.");
         var vmAgent = Text("--vm-agent", "AGENT", "The agent inside this VM, by name or id. 'none' removes the link.");
-        var agentless = new Option<bool>("--agentless") { Description = "Update this VM through its QEMU guest agent. 'false' ends that." };
+        var agentless = new Option<bool>("--agentless")
+        {
+            Description = "An older way to update this VM through its QEMU guest agent. Use: nannyctl guest-agent allow",
+        };
         var command = new Command("edit", "Change a machine's tags, notes, paid support, or how it is updated.")
         {
             machine, tags, paidUntil, updateImage, agentless, notes, family, vmAgent,

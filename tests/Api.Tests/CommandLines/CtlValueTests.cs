@@ -49,7 +49,10 @@ public sealed class CtlValueTests
     [Fact]
     public void Every_time_has_the_one_grammar_and_a_zone_to_choose()
     {
-        var times = Options(Root, []).Where(one => one.Option.Name is "--until" or "--since" or "--at" or "--window-end").ToArray();
+        var times = Options(Root, [])
+            .Where(one => one.Option.Name is "--until" or "--since" or "--at" or "--window-end"
+                || one.Option is TimeOption { Name: "--before" })
+            .ToArray();
         Assert.Superset(
             new HashSet<string> { "hold", "freeze", "mute", "alert", "tokens", "audit", "install", "rolling-update" },
             times.Select(one => one.Path[0]).ToHashSet());
@@ -63,12 +66,16 @@ public sealed class CtlValueTests
             Assert.Contains("Write 2027-02-01 for 1 February", string.Concat(Wrong([.. path, option.Name, "01.02.2027"])));
             Assert.Contains("--time-zone: 'PDT'", string.Concat(Wrong([.. path, option.Name, "7d", "--time-zone", "PDT"])));
 
-            var isIncluded = option.Name is "--until" && path[0] is not "audit";
+            var isIncluded = option.Name is "--until";
             var day = time.Read(Root.Parse([.. path, option.Name, "2027-02-01", "--time-zone", "UTC"]))!;
             Assert.Equal(new DateTime(2027, 2, isIncluded ? 2 : 1), day.At.AddSeconds(1).UtcDateTime.Date);
             Assert.True(isIncluded || day.At.TimeOfDay == TimeSpan.Zero);
         }
     }
+
+    [Fact]
+    public void The_until_of_audit_is_another_name_of_before() =>
+        Assert.Equal("2027-02-01", Root.Parse("audit --until 2027-02-01").GetValue<string>("--before"));
 
     [Theory]
     [InlineData("limit set default --disk 85%", "--disk", 85)]
