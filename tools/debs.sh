@@ -92,7 +92,8 @@ make_deb() {
     mkdir -p "$root"/{DEBIAN,usr/bin} "$root/usr/lib/$name" "$documents"
     echo "$version" >"$root/usr/lib/$name/version"
     "files_of_$name"
-    { cat LICENSE; echo; sed -n '/^## In what is delivered/,/^## In tests/{/^|/p}' docs/development/dependencies.md; } >"$documents/copyright"
+    { cat LICENSE && echo; } >"$documents/copyright"
+    sed -n '/^## In what is delivered/,/^## In tests/{/^|/p}' docs/development/dependencies.md >>"$documents/copyright"
     printf '\nThe Apache License is in /usr/share/common-licenses/Apache-2.0.\n' >>"$documents/copyright"
     gzip -9n <CHANGELOG.md >"$documents/changelog.gz"
     printf '%s (%s) stable; urgency=medium\n\n  * See changelog.gz.\n\n -- %s  %s\n' \

@@ -28,14 +28,11 @@ internal sealed class ServerTrust(Host host)
 
     /// <summary>A <see cref="RemoteCertificateValidationCallback"/>. It throws, because a no would lose the reason.</summary>
     /// <exception cref="UntrustedServerException">The certificate does not count.</exception>
-    public bool Check(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
-    {
-        if (errors is SslPolicyErrors.None)
-        {
-            return true;
-        }
+    public bool Check(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
+        errors is SslPolicyErrors.None || CheckAgainstPinned(sender, certificate as X509Certificate2, chain, errors);
 
-        var shown = certificate as X509Certificate2;
+    private bool CheckAgainstPinned(object sender, X509Certificate2? shown, X509Chain? chain, SslPolicyErrors errors)
+    {
         using var pinned = Pinned();
         if (ServerAuthority.Judge(shown, errors, pinned) is not { } fault)
         {

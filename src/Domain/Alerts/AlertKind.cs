@@ -138,7 +138,10 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         [MemberChange.Kind] = new(
             "Guests have joined or left a group with guest settings",
             "If that is not wanted, look at the guest's tags, pool and name in Proxmox VE. A guest's own settings go before a group's.",
-            IsEvent: true) { Begins = "when the members of such a group have changed." },
+            IsEvent: true)
+        {
+            Begins = "when the members of such a group have changed.",
+        },
         [PatchFailed] = new("Updates failed", "Read the output of the update.")
         {
             Begins = "when an update of packages, images or applications has failed, was undone, or has left its machine worse.",

@@ -66,7 +66,10 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["no-memory"] = NoMemory,
         ["killed"] = NoMemory,
         ["no-repositories"] = new("has no package repository that answers", "Check its package sources, such as /etc/apt/sources.list.",
-            FailureHelp.RunChecks) { Note = "So its pending updates are not known." },
+            FailureHelp.RunChecks)
+        {
+            Note = "So its pending updates are not known.",
+        },
         ["repository-unreachable"] = new("could not reach its package repository",
             "Usually the repository moved, or the machine has no network, DNS or proxy.", FailureHelp.RunChecks),
         ["repository-changed"] = new("has a repository whose name or release has changed",
@@ -82,7 +85,10 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             "has a container engine that does not answer", "Start the engine. For Docker, journalctl -u docker says why it does not run."),
         ["files-differ"] = new(
             "has a Compose project whose files differ from what runs",
-            "Run docker compose up -d in the project's directory, or undo the change.") { Note = "The other projects were updated." },
+            "Run docker compose up -d in the project's directory, or undo the change.")
+        {
+            Note = "The other projects were updated.",
+        },
         ["unhealthy"] = new(
             "has a container that is not healthy after its update", "Read the container's log. The task's output names the container.")
         {
@@ -128,7 +134,10 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["packages-failed"] = new("still lacks some of the updates", "The error details say which updates failed.", FailureHelp.CheckAgain),
         ["security-left-open"] = new("still lacks security updates that can't be installed",
             "The other updates are installed. Read the error details, find out what blocks these, or install all updates.",
-            FailureHelp.CheckAgain) { Note = "If a mirror does not offer the fix yet, try again later." },
+            FailureHelp.CheckAgain)
+        {
+            Note = "If a mirror does not offer the fix yet, try again later.",
+        },
         ["service-failed"] = new("has a service that did not start again",
             "Find the cause on the machine: journalctl -u NAME. Often its configuration was changed while it ran.", FailureHelp.CheckAgain),
         ["sandbox"] = new("is a container in which pacman's sandbox does not work", "Put DisableSandbox into its /etc/pacman.conf."),
@@ -235,7 +244,10 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             Note = "The command after the update has failed or could not run.",
         },
         ["not-updated"] = new("has an application whose update ended without updating it",
-            "Read the message: it has the cause and the end of the output.") { Note = "The update ended with exit code 0." },
+            "Read the message: it has the cause and the end of the output.")
+        {
+            Note = "The update ended with exit code 0.",
+        },
         ["application-failed"] = new(
             "has an application whose update has failed", "Read the task's output. Run the update by hand in the guest to see more."),
         ["application-needs-person"] = new("has an application whose update asks a question",
@@ -290,10 +302,16 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         },
         ["project-rolled-back"] = new("has a project that was rolled back after a failed update",
             "Find the cause before you update that project again. The machine's page shows which images are held.",
-            FailureHelp.CheckAgain) { Note = "The other Compose projects keep their updates." },
+            FailureHelp.CheckAgain)
+        {
+            Note = "The other Compose projects keep their updates.",
+        },
         ["probe-failed"] = new("is worse after its update, and was not rolled back",
             "Fix it, or open its page to roll it back or accept its state. Until then schedules skip it.",
-            FailureHelp.CheckAgain) { Note = "In a terminal, the choices are `nannyctl rollback` and `nannyctl accept`." },
+            FailureHelp.CheckAgain)
+        {
+            Note = "In a terminal, the choices are `nannyctl rollback` and `nannyctl accept`.",
+        },
         ["still-worse"] = new("was skipped, because it is still worse since an earlier update",
             "Fix it, or open its page to roll it back or accept its state.", FailureHelp.CheckAgain),
         ["worse-after-restart"] = new("is worse than before its restart",
