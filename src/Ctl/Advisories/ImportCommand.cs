@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Readers;
@@ -106,9 +105,8 @@ internal static class ImportCommand
         using var upload = new Upload(source, Shown(file));
         var feed = (await server.Upload<FeedStatus>(path, upload, cancellation)).Value;
         var dataAt = Times.Exact(feed.DataAt!.Value, TimeForm.Minute);
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"{Shown(file)}: the feed {feed.Name} now has {feed.Entries:N0} entries, with data from {dataAt}.");
+        var entries = Wording.Count(feed.Entries!.Value, "entry", "entries");
+        return $"{Shown(file)}: the feed {feed.Name} now has {entries}, with data from {dataAt}.";
     }
 
     private static Stream Open(string file)

@@ -321,6 +321,9 @@ internal static class CodeLists
             ["rootless"] = new("A user runs a rootless engine, whose containers are not seen.", "Update them as that user."),
             ["container-stopped"] = new("The container does not run. It is listed only while it lacks a known update."),
             ["no-label"] = new("A container of Podman has no systemd unit with `AutoUpdate=registry`.", "Add that to its Quadlet file."),
+            ["shared-tag"] = new(
+                "Another container of Podman has the same tag, and is held or left alone. It would get the new image at its next start.",
+                "Update both together, or give them different tags."),
             ["no-unit"] = new(
                 "The unit of a container of Podman is not active, so nothing can restart it.",
                 "Start the container with that unit."),
@@ -346,6 +349,7 @@ internal static class CodeLists
             .. Sources.Find("Scripts/*.sh", @"(?:leave_alone ""\$\w+"" |leave_all_alone |leave_unknown |left_alone=)([a-z][a-z0-9-]+)"),
             .. Sources.Find("Scripts/*.sh", @"note_item \S+ \S+ '' '' \S+ ([a-z-]+) "),
             .. Sources.Find("Scripts/compose-files.sh", @"print \S+, ""([a-z-]+)"","),
+            .. Sources.Find("Scripts/podman-update.sh", @"\$6 = ""([a-z-]+)"""),
             ApplicationSeen.ContainerStopped,
         ],
     };
