@@ -24,7 +24,7 @@ public sealed class SettingsCoverageTests
         "AlertSettings.Limits", "AlertSettings.RemovedTargets", "ClusterState.Forgotten", "ClusterState.Guests", "ClusterState.MembershipKey",
         "ClusterState.Name", "ClusterState.Nodes", "GuestNote.AwaitsSuccessor", "GuestNote.OtherSources", "GuestNote.Patches",
         "GuestNote.ReplacedBy", "GuestNote.Vmid", "Member.Agent", "Member.Hostname", "Member.Node", "ScheduleBook.PausedBy",
-        "ScheduleBook.PausedAt", "ScheduleBook.Revision", "ScheduleBook.Subscriptions",
+        "ScheduleBook.PausedAt", "ScheduleBook.Revision", "ScheduleBook.Subscriptions", "ScheduleBook.Answers",
         "ClusterState.Disputed",
         "AdvisoryBook.Revision", "AdvisoryBook.Download", "AdvisoryBook.Feeds", "AdvisoryBook.Downloads", "AdvisoryBook.Lost",
         "AdvisoryBook.HasPlan", "AdvisoryBook.Asked",
