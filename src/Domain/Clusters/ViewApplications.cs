@@ -23,6 +23,9 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
 
     private bool IsStopped { get; init; }
 
+    // Its facet is not known then. Its rows keep what the last check has found.
+    private bool IsUnreported { get; init; }
+
     // Why no list of it counts now, however new it is.
     private string? Doubt { get; init; }
 
@@ -39,12 +42,8 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
         new(guest.Updates, guest.Access, now, standsFor)
         {
             IsStopped = guest.Status is GuestStatus.Stopped,
-            Doubt = guest switch
-            {
-                { ClaimedBy: not null } => $"it {FailureAdvice.Of(NumberClaims.Code).Cause}.",
-                { Status: GuestStatus.Unknown } => "no host reports it now.",
-                _ => null,
-            },
+            IsUnreported = guest.Status is GuestStatus.Unknown,
+            Doubt = guest.ClaimedBy is null ? null : $"it {FailureAdvice.Of(NumberClaims.Code).Cause}.",
         };
 
     /// <summary>The facts of its facet.</summary>
@@ -97,6 +96,11 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
 
     private SourceFacts FactsOf(string source)
     {
+        if (IsUnreported && Doubt is null && !MachineSources.IsSwitchedOff(Access, source))
+        {
+            return new(source, [], 0, $"Its {UpdateSourceKind.Of(source).Title} are not known: no host reports it now.");
+        }
+
         var summary = Updates.Of(source);
         var why = WhyUnknown(source);
         if (why is not null)
