@@ -69,5 +69,5 @@ block() { sed -n "/^<!-- $1 -->\$/,/^\`\`\`\$/p" "$2" | sed '/^<!--/d; /^```/d';
 
 # What differs from run to run: ids, codes, the port, times. Of a campaign's events their order and number do: what it waited for is among them.
 same_for_all() {
-    sed -E '/^[0-9]{2}:[0-9]{2}:[0-9]{2}  /d; s/^[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9:.]+Z/TIME/; s/\b[0-9A-HJKMNP-TV-Z]{26}\b/ULID/g; s/\b[A-Z]{4}-[A-Z]{4}\b/CODE/g; s/127\.0\.0\.1:[0-9]+/127.0.0.1:PORT/g; s/\([0-9]+ s\)/(N s)/g'
+    sed -E '/^[0-9]{2}:[0-9]{2}:[0-9]{2}  /d; s/^[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9:.]+Z/TIME/; s/\b[0-9A-HJKMNP-TV-Z]{26}\b/ULID/g; s/\b[A-Z]{4}-[A-Z]{4}\b/CODE/g; s/127\.0\.0\.1:[0-9]+/127.0.0.1:PORT/g; s/\([0-9]+ s\)/(N s)/g; s/^(Times are in the zone) .*/\1/'
 }

@@ -26,7 +26,8 @@ public sealed class CtlRollbackTests
     {
         var table = Written(OutputForm.Table);
         Assert.Contains("libshop1, libshop2 and 298 more", table);
-        Assert.All(table.Split('\n'), line => Assert.InRange(line.Length, 0, 120));
+        var time = Times.Exact(Point.Value.At, TimeForm.Minute); // its length depends on this machine's zone
+        Assert.All(table.Split('\n'), line => Assert.InRange(line.Length, 0, 104 + time.Length));
         Assert.Contains("libshop300 (1.0-1+deb13u1 -> 2.0-1)", Written(OutputForm.Csv));
     }
 

@@ -8,7 +8,8 @@ public sealed partial class ReleasedDataTests
     private const string Route = "GET ";
 
     /// <summary>They take <c>--output</c> and have no list of their own. A download ends with the list of <c>advisories</c>.</summary>
-    private static readonly string[] WithoutList = ["nannyctl probe", "nannyctl accept", "nannyctl advisories download"];
+    private static readonly string[] WithoutList =
+        ["nannyctl probe", "nannyctl accept", "nannyctl advisories download", "nannyctl coverage", "nannyctl coverage show"];
 
     [Fact]
     public async Task Each_csv_begins_with_the_columns_that_it_had()
