@@ -139,7 +139,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await Expect(Main).ToContainTextAsync("The rolling update will not start.");
         await Page.GetByText("More options").ClickAsync();
         await Inspect("later");
-        await Page.GetByRole(AriaRole.Button, new() { Name = "at 03:00" }).ClickAsync();
+        await Page.GetByRole(AriaRole.Button, new() { Name = "03:00" }).ClickAsync();
         await Expect(Page.GetByRole(AriaRole.Region, new() { Name = "Planned" })).ToContainTextAsync("Holidays");
         await Inspect("list-planned");
         await Confirm("Cancel…", "Cancel the rolling update");
