@@ -71,7 +71,7 @@ fetch() {
     fi
 }
 
-# take_authority FILE: trusts it if it has the fingerprint. The PEM is written anew from the bytes that were checked, so nothing else
+# take_authority FILE: trusts it if it has the fingerprint. The PEM is written again from the bytes that were checked, so nothing else
 # in the file is trusted with it.
 take_authority() {
     sed '/^-----/d' "$1" | tr -d '\r' | base64 -d >"$work/authority.der" 2>/dev/null || true
