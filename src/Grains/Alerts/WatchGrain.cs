@@ -130,6 +130,12 @@ internal sealed partial class WatchGrain(
         {
             await log.Keep(next, lastNotice, now);
             changes.Say(new(ChangeKind.Alerts));
+
+            // Only to be quick: each target also has its own ticks.
+            foreach (var target in settings.Targets.Values)
+            {
+                GrainFactory.GetGrain<IDeliveryGrain>(target.Id).Tick().Ignore();
+            }
         }
 
         timers = timers.After(findings, next, search.Skipped);
