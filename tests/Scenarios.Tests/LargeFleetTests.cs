@@ -4,12 +4,15 @@ using Microsoft.Extensions.Time.Testing;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Metrics;
 
 namespace NannyOrleans.Scenarios.Tests;
 
@@ -60,6 +63,79 @@ public sealed class LargeFleetTests : IAsyncLifetime
         var unknown = (await fleet.Grains.SumHoles(ids)).SelectMany(cluster => cluster.Unknown).ToHashSet();
         Assert.NotEmpty(unknown);
         Assert.Equal(unknown, (await parts.HoleTotals()).SelectMany(part => part.Unknown).ToHashSet());
+    }
+
+    [Fact]
+    public async Task The_whole_fleet_is_answered_as_by_each_cluster_and_only_those_of_the_page_are_asked()
+    {
+        var empty = await AddEmptyClusters(FleetParts.MostAskedSingly);
+        var ids = await fleet.Grains.SeenClusters(Sight.All);
+        await AssertSameAsAskingEach();
+        fleet.Reads.Calls.Clear();
+
+        var page = await fleet.Grains.List(new("name=='b'", "name", 10, false), Sight.All);
+        await fleet.Grains.ReadSummary(Sight.All);
+        await fleet.Grains.ReadClusters(Sight.All);
+        await fleet.Grains.SumHoles(Sight.All);
+        await fleet.Grains.HasUnreadNode(Sight.All);
+
+        Assert.Single(page.Rows);
+        Assert.Contains(("Find", ids[3].Value), fleet.Reads.Calls);
+        Assert.DoesNotContain(fleet.Reads.Calls, call => call.Item2 == empty.Value);
+    }
+
+    [Fact]
+    public async Task A_change_is_in_the_next_answer_about_the_whole_fleet()
+    {
+        await AddEmptyClusters(FleetParts.MostAskedSingly);
+        var cluster = fleet.Grains.GetGrain<IClusterGrain>(first.Value);
+        var guest = await fleet.Machine("c");
+        var node = guest.Node.Name;
+        var running = new GuestMetrics(guest.Guest!.Vmid, GuestType.Lxc, GuestStatus.Running);
+        (string Filter, Func<Task> Change)[] changes =
+        [
+            ("notes=='new'", () => cluster.AnnotateGuest(running.Vmid, new(null, null, new("new"), null))),
+            ("name=='c'&&status=='stopped'", () => Sample(1, running with { Status = GuestStatus.Stopped })),
+            ("cpu_percent==2", () => Sample(2, running with { Status = GuestStatus.Stopped })),
+            ("name=='late'", () => fleet.AddCluster(1, PlayedFleet.Guest("late"))),
+            ("proxmox_role=='standalone'", LoseUuidOfVm),
+        ];
+
+        foreach (var (filter, change) in changes)
+        {
+            Assert.Equal((filter, 0), (filter, await Count(filter)));
+            await change();
+            Assert.Equal((filter, 1), (filter, await Count(filter)));
+            await AssertSameAsAskingEach();
+        }
+
+        async Task<int> Count(string filter) => (await fleet.Grains.List(new(filter, null, 0, false), Sight.All)).Total;
+
+        async Task LoseUuidOfVm()
+        {
+            var host = fleet.Agents[0];
+            host.Host.Says = report => report with { Guests = [.. report.Guests!.Select(one => one with { SmbiosUuid = null })] };
+            await host.Connect();
+            await fleet.Until(cluster.Links, links => links.VmUuids.Count is 0, "the inventory");
+        }
+
+        async Task Sample(double cpu, GuestMetrics state)
+        {
+            await cluster.RecordMetrics(node, new(fleet.Now, 30) { CpuPercent = cpu, Guests = [state] });
+            await fleet.Until(() => cluster.Find(node.Value, []), found => found[0].Node.Metrics?.CpuPercent == cpu, "the sample");
+        }
+    }
+
+    [Fact]
+    public async Task Hosts_that_fall_silent_are_not_shown_as_they_were()
+    {
+        await AddEmptyClusters(FleetParts.MostAskedSingly);
+        var offline = new AgentQuery("status=='offline'", null, 0, false);
+        Assert.Equal(0, (await fleet.Grains.List(offline, Sight.All)).Total);
+
+        ((FakeTimeProvider)fleet.Services.GetRequiredService<TimeProvider>()).Advance(TimeSpan.FromDays(3));
+
+        Assert.Equal(fleet.Agents.Count, (await fleet.Grains.List(offline, Sight.All)).Total);
     }
 
     [Fact]
@@ -121,6 +197,27 @@ public sealed class LargeFleetTests : IAsyncLifetime
             Assert.Empty((await fleet.Grains.Links().Duties()).Unread);
             return fleet.Reads.Calls.Distinct().Count(call => call.Method is "Links");
         }
+    }
+
+    private async Task AssertSameAsAskingEach()
+    {
+        var ids = await fleet.Grains.SeenClusters(Sight.All);
+        Assert.NotNull(await FleetParts.OfAll(fleet.Grains, Sight.All));
+        foreach (var query in (AgentQuery[])[new(null, null, 100, false), new("tags=='db'", "-name", 100, false)])
+        {
+            var found = await fleet.Grains.List(query, Sight.All);
+            var expected = await fleet.Grains.List(query with { Take = null }, ids);
+            Assert.Equal(Json(expected.Rows.ToArray<object>()), Json(found.Rows.ToArray<object>()));
+        }
+
+        var summary = await fleet.Grains.ReadSummary(Sight.All);
+        var clusters = await fleet.Grains.ReadClusters(Sight.All);
+        var holes = await fleet.Grains.SumHoles(Sight.All);
+        var overviews = await fleet.Grains.ReadOverviews(ids);
+        Assert.Equal(Json(FleetSummary.Of(overviews)), Json(summary));
+        Assert.Equal(overviews.Where(one => !one.Id.IsMachine).Select(one => one.Brief).ToHashSet(), clusters.ToHashSet());
+        Assert.Equal(
+            (await fleet.Grains.SumHoles(ids)).SelectMany(one => one.Unknown).ToHashSet(), holes.SelectMany(one => one.Unknown).ToHashSet());
     }
 
     private static string Json(object value) => JsonSerializer.Serialize(value);

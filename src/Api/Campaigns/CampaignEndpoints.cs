@@ -128,7 +128,7 @@ internal static class CampaignEndpoints
     private const int AtOnce = 16;
 
     private static async Task<StartedCampaign> StartNamed(
-        string name, IReadOnlyList<ClusterOverview> known, CampaignOrder order, Requester who, IGrainFactory grains, DateTimeOffset now)
+        string name, IReadOnlyList<ClusterBrief> known, CampaignOrder order, Requester who, IGrainFactory grains, DateTimeOffset now)
     {
         var meant = known.Where(one => one.Id.Value == name).ToArray() is { Length: 1 } exact
             ? exact

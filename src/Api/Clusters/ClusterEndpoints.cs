@@ -51,7 +51,7 @@ internal static class ClusterEndpoints
 
         var (total, page) = request.Of(await grains.ReadClusters(who.Sight));
         http.Response.Headers["X-Total-Count"] = total.ToString(CultureInfo.InvariantCulture);
-        return TypedResults.Ok(page);
+        return TypedResults.Ok(await grains.ReadOverviews(page.Select(cluster => cluster.Id)));
     }
 
     /// <param name="who">Who asks.</param>

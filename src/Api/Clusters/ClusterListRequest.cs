@@ -43,7 +43,7 @@ internal sealed record ClusterListRequest
     }
 
     /// <summary>How many of these there are in all, and those of the page. For a request without <see cref="Errors"/>.</summary>
-    public (int Total, IEnumerable<ClusterOverview> Page) Of(IReadOnlyList<ClusterOverview> all)
+    public (int Total, IEnumerable<ClusterBrief> Page) Of(IReadOnlyList<ClusterBrief> all)
     {
         var named = string.IsNullOrWhiteSpace(Name)
             ? all

@@ -116,8 +116,7 @@ internal static class GroupEndpoints
         return TypedResults.Ok(await View(group, await grains.ReadGaps(who), who, grains));
     }
 
-    internal static async Task<Results<Ok<MatchingMachines>, ValidationProblem>> Preview(
-        JsonBody<GroupSpec> body, IGrainFactory grains, Previews previews)
+    internal static async Task<Results<Ok<MatchingMachines>, ValidationProblem>> Preview(JsonBody<GroupSpec> body, Previews previews)
     {
         var errors = new Dictionary<string, string[]>();
         var group = (body.Value with { Name = null }).Read(errors, "new");
@@ -126,8 +125,7 @@ internal static class GroupEndpoints
             return Problems.Invalid(errors);
         }
 
-        var isMember = AgentFilter.ParseStored(group.Members).Test!;
-        var members = (await previews.Fleet(await grains.Book().Get())).Where(member => member.Rows.Any(isMember));
+        var members = await previews.MembersOf(group);
         return TypedResults.Ok(MatchingMachines.Of([.. members.Select(MachineOutlook.Of)]));
     }
 

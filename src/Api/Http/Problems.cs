@@ -70,7 +70,7 @@ internal static class Problems
     }
 
     /// <summary>A name is that of several clusters: 409, with their ids.</summary>
-    public static ProblemDetails Ambiguous(string name, IEnumerable<ClusterOverview> candidates)
+    public static ProblemDetails Ambiguous(string name, IEnumerable<ClusterBrief> candidates)
     {
         var problem = Of(StatusCodes.Status409Conflict, "ambiguous-id", $"'{name}' is the name of more than one cluster; use one of their ids.");
         problem.Extensions["candidates"] = candidates.Select(cluster => new { id = cluster.Id.Value, cluster.Name }).ToArray();

@@ -1,5 +1,6 @@
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
@@ -56,6 +57,15 @@ internal sealed class Previews(
     /// <summary>All hosts, guests and other machines.</summary>
     public async Task<IReadOnlyList<FleetMember>> Fleet(ScheduleBook book) => (await Current(book, needsWholeFleet: true)).Fleet;
 
+    /// <summary>The members of a group that is not saved.</summary>
+    public async Task<IEnumerable<FleetMember>> MembersOf(Group group)
+    {
+        var part = await grains.ClustersThatMayHave([group.Members]);
+        var fleet = part?.Length <= FleetParts.MostAskedSingly ? await Read(new([]), part) : await Fleet(await grains.Book().Get());
+        var isMember = AgentFilter.ParseStored(group.Members).Test!;
+        return fleet.Where(member => member.Rows.Any(isMember));
+    }
+
     /// <summary>Looks ahead for a schedule that is not saved, as if it were saved now, switched on and not paused.</summary>
     public async Task<SchedulePreview> OfDraft(Schedule draft, Rights rights, ScheduleBook book, bool turnsProtectionOn)
     {
@@ -109,7 +119,8 @@ internal sealed class Previews(
 
     private async Task<IReadOnlyList<FleetMember>> FleetOf(Schedule draft, GroupRules rules, ScheduleBook book)
     {
-        if (draft.Clusters.Count is 0 or > FleetParts.MostAskedSingly)
+        var part = await PartOf(draft, rules);
+        if (part is null || part.Count > FleetParts.MostAskedSingly)
         {
             // A group that was made a moment ago may not be in the fleet that is kept.
             var selected = await Current(book, needsWholeFleet: true);
@@ -119,10 +130,30 @@ internal sealed class Previews(
             }
         }
 
-        return await grains.ReadMembers(rules, draft.Clusters);
+        return await Read(rules, part);
 
         static (string, string) Members(Group group) => (group.Name, group.Members);
     }
+
+    // The clusters in which a schedule may select something; null for all.
+    private async Task<IReadOnlyList<ClusterId>?> PartOf(Schedule schedule, GroupRules rules)
+    {
+        if (schedule.Clusters is not [])
+        {
+            return schedule.Clusters;
+        }
+
+        if (schedule.Groups is not [])
+        {
+            return await grains.ClustersThatMayHave(schedule.Groups.Select(rules.Find).OfType<Group>().Select(group => group.Members));
+        }
+
+        var hasFilter = schedule.Filter is not null && AgentFilter.ParseStored(schedule.Filter).Problem is null;
+        return hasFilter ? await grains.ClustersThatMayHave([schedule.Filter!]) : null;
+    }
+
+    private async Task<IReadOnlyList<FleetMember>> Read(GroupRules rules, IReadOnlyList<ClusterId>? part) =>
+        part is [] ? [] : await grains.ReadMembers(rules, part ?? []);
 
     private async Task<Selections> Current(ScheduleBook book, bool needsWholeFleet = false)
     {
@@ -169,9 +200,9 @@ internal sealed class Previews(
     {
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
         var rules = groups.Rules;
-        var isWhole = needsWholeFleet || book.Schedules.Any(schedule => schedule.Clusters is []);
-        ClusterId[] clusters = isWhole ? [] : [.. book.Schedules.SelectMany(schedule => schedule.Clusters).Distinct()];
-        var fleet = await grains.ReadMembers(rules, clusters);
+        var parts = needsWholeFleet ? [null] : await Task.WhenAll(book.Schedules.Select(schedule => PartOf(schedule, rules)));
+        var isWhole = parts.Contains(null);
+        var fleet = await Read(rules, isWhole ? null : [.. parts.SelectMany(part => part!).Distinct()]);
         var durations = new Dictionary<ScheduleAction, Durations>();
         foreach (var action in book.Schedules.Select(schedule => schedule.Action).Distinct())
         {

@@ -116,6 +116,11 @@ internal static partial class SpecFields
         this Dictionary<string, string[]> errors, IReadOnlyList<string?>? texts, IReadOnlyList<ClusterId>? before, Sight sight,
         IGrainFactory grains)
     {
+        if (texts is null or [])
+        {
+            return [];
+        }
+
         var ids = await grains.GetGrain<IFleetGrain>(0).Clusters();
         var named = await grains.ReadClusters(sight);
         var clusters = new List<ClusterId>();

@@ -30,8 +30,12 @@ internal sealed partial class UpdateNumbers(IGrainFactory grains, TimeProvider c
     public Task<PendingPage<PendingPackage>> AddTo(PendingPage<PendingPackage> page, PendingQuery query, Sight sight) =>
         Try(page, async knowsExploited =>
         {
-            var clusters = (await grains.SeenClusters(sight)).Where(id => query.Cluster is null || id.Value == query.Cluster);
-            FindingGroup[] groups = [.. (await grains.SumHoles([.. clusters])).SelectMany(cluster => cluster.Groups)];
+            if (query.Cluster is not null)
+            {
+                sight = new((await grains.SeenClusters(sight)).Where(id => id.Value == query.Cluster).ToHashSet());
+            }
+
+            FindingGroup[] groups = [.. (await grains.SumHoles(sight)).SelectMany(cluster => cluster.Groups)];
             var only = query.AgentId is { } one ? [one] : query.AgentIds?.ToHashSet();
             if (UpdateFindings.Samples(page.Items, groups, only) is not [_, ..] samples)
             {

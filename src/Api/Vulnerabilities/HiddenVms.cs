@@ -16,7 +16,7 @@ internal static class HiddenVms
     public static async Task<UnknownMachine[]> Of(ClusterId[] part, Sight sight, IGrainFactory grains)
     {
         ClusterId[] clusters = [.. part.Where(id => !id.IsMachine)];
-        var related = clusters is [] ? [] : await grains.Links().WithRelated(clusters);
+        var related = clusters is [] || sight == Sight.All ? [] : await grains.Links().WithRelated(clusters);
         var hidden = related.Where(id => id.IsMachine && !sight.Sees(id)).ToArray();
         if (hidden is [])
         {

@@ -106,6 +106,13 @@ internal sealed record AgentField(FieldKind Kind, Func<AgentRow, object?> Read)
         ["problem"] = Text(row => (row as GuestRow)?.Problem),
     };
 
+    /// <summary>The fields that each sample of a host changes.</summary>
+    public static readonly IReadOnlySet<string> Measured = new HashSet<string>(StringComparer.Ordinal)
+    {
+        "last_seen", "cores", "cpu_percent", "memory_bytes", "memory_used_bytes", "swap_bytes", "swap_used_bytes", "disk_bytes",
+        "disk_used_bytes", "network_in_per_second", "network_out_per_second", "uptime_seconds", "load1",
+    };
+
     /// <summary>Orders two known values of one field. Of texts those that are numbers come first, by size.</summary>
     public static int Compare(object? one, object? other) => (one, other) switch
     {

@@ -37,6 +37,9 @@ public static class AgentFilter
             : (null, $"{error.Message} (column {Column(text, error.Position.Offset)})");
     }
 
+    /// <summary>True when an accepted filter compares a field that each sample of a host changes.</summary>
+    public static bool NamesMeasurement(string filter) => FilterParts.Fields(filter).Any(AgentField.Measured.Contains);
+
     /// <summary>A text as it stands in a filter, whatever is in it. Control characters, which no name has, are left out.</summary>
     public static string Quote(string text) =>
         $"'{string.Concat(text.Where(letter => !char.IsControl(letter))).Replace("\\", "\\\\", StringComparison.Ordinal).Replace("'", "\\'", StringComparison.Ordinal)}'";

@@ -16,38 +16,59 @@ public sealed record AgentQuery(string? Filter, string? Sort, int? Take, bool De
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WithoutSpares { get; init; }
 
+    /// <summary>True when it selects or sorts by a field that each sample of a host changes.</summary>
+    [JsonIgnore]
+    public bool NamesMeasurement =>
+        (Filter is not null && AgentFilter.NamesMeasurement(Filter))
+        || (Sort is not null && Sort.Split(',').Any(name => AgentField.Measured.Contains(name.Trim().TrimStart('-', '+'))));
+
     /// <summary>What of these rows is wanted.</summary>
-    public AgentPage Of(IEnumerable<AgentRow> rows)
+    public AgentPage Of(IEnumerable<AgentRow> rows) => Of(rows, row => row).Page;
+
+    /// <summary>The same for things that each have a row. It also gives the thing of each row of the page.</summary>
+    public (AgentPage Page, T[] Items) Of<T>(IEnumerable<T> items, Func<T, AgentRow> rowOf)
     {
         var test = Filter is null ? null : AgentFilter.ParseStored(Filter).Test ?? throw new FormatException("The filter was not checked.");
-        if (WithoutSpares)
+        var first = new FirstRows<T>(Order(), Take);
+        var ids = new List<string>();
+        var total = 0;
+        foreach (var item in items)
         {
-            rows = rows.Where(row => row is not GuestRow { ReplacedBy: not null });
+            var row = rowOf(item);
+            if (IsLeftOut(row) || test?.Invoke(row) is false)
+            {
+                continue;
+            }
+
+            total++;
+            first.Add(item, row);
+            if (WithIds)
+            {
+                ids.Add(row.Id);
+            }
         }
 
-        AgentRow[] found = [.. rows.Where(row => (Deleted || row is not GuestRow { DeletedAt: not null }) && (test is null || test(row)))];
-        return new(found.Length, First(Order(found))) { Ids = WithIds ? [.. found.Select(row => row.Id)] : [] };
+        var taken = first.InOrder();
+        return (new(total, [.. taken.Select(rowOf)]) { Ids = [.. ids] }, taken);
     }
 
     /// <summary>Several answers to this query as one.</summary>
-    public AgentPage Merge(IReadOnlyList<AgentPage> pages) =>
-        new(pages.Sum(page => page.Total), First(Order([.. pages.SelectMany(page => page.Rows)])))
-        {
-            Ids = [.. pages.SelectMany(page => page.Ids)],
-        };
-
-    private IEnumerable<AgentRow> Order(AgentRow[] rows)
+    public AgentPage Merge(IReadOnlyList<AgentPage> pages)
     {
-        if (Sort is not null)
+        var first = new FirstRows<AgentRow>(Order(), Take);
+        foreach (var row in pages.SelectMany(page => page.Rows))
         {
-            // Equal rows stay in their order, so that pages of one list neither overlap nor leave gaps.
-            return rows.Order(AgentOrder.Parse(Sort).Order ?? throw new FormatException("The order was not checked."));
+            first.Add(row, row);
         }
 
-        return rows;
+        return new(pages.Sum(page => page.Total), [.. first.InOrder()]) { Ids = [.. pages.SelectMany(page => page.Ids)] };
     }
 
-    private AgentRow[] First(IEnumerable<AgentRow> rows) => [.. Take is { } count ? rows.Take(count) : rows];
+    private bool IsLeftOut(AgentRow row) =>
+        row is GuestRow guest && ((WithoutSpares && guest.ReplacedBy is not null) || (!Deleted && guest.DeletedAt is not null));
+
+    private IComparer<AgentRow>? Order() =>
+        Sort is null ? null : AgentOrder.Parse(Sort).Order ?? throw new FormatException("The order was not checked.");
 }
 
 /// <summary>An answer to a query.</summary>

@@ -105,11 +105,15 @@ public sealed record ClusterOverview(ClusterId Id, string Name, bool? Quorate, s
     /// <summary>The most tags that are listed.</summary>
     public const int MostTags = 200;
 
-    /// <summary>How much it wants a person: the one with the greatest value first.</summary>
+    /// <summary>Its name, and how much it wants a person.</summary>
     [JsonIgnore]
-    public (bool NoQuorum, int Errors, int? Urgent, int? Security, int? Pending, int? NeedsWork, int? Unknown) Urgency =>
-        (Quorate is not true, Alerts?.Count(alert => alert.Level is AlertLevel.Error) ?? 0, Verdicts?.Urgent, Patches?.Security,
-            Patches?.Pending, Verdicts?.NeedsWork, Patches?.Unknown);
+    public ClusterBrief Brief => new(Id, Name)
+    {
+        LacksQuorum = Quorate is not true,
+        Errors = Alerts?.Count(alert => alert.Level is AlertLevel.Error) ?? 0,
+        Patches = Patches,
+        Verdicts = Verdicts,
+    };
 }
 
 /// <summary>A cluster's votes (corosync's votequorum).</summary>
@@ -299,6 +303,16 @@ public sealed record LinkedVm(AgentId Agent, string Guest, Vmid Vmid, ClusterId 
     /// <inheritdoc cref="GuestView.ClaimedBy"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<NodeName>? ClaimedBy { get; init; }
+
+    /// <summary>Lists those on the nodes of a cluster.</summary>
+    public static IEnumerable<LinkedVm> In(ClusterId cluster, string clusterName, IEnumerable<NodeView> nodes) =>
+        from node in nodes
+        from guest in node.Guests ?? []
+        where guest.Agent is not null && guest.DeletedAt is null
+        select new LinkedVm(guest.Agent!.Value, guest.Id, guest.Vmid, cluster, clusterName, node.Name, node.Agent)
+        {
+            ClaimedBy = guest.ClaimedBy,
+        };
 }
 
 /// <summary>What tells which VM an agent is inside of.</summary>

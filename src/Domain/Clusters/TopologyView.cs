@@ -153,6 +153,10 @@ public static class TopologyView
         vms is [var one] ? one : null,
         vms.Count > 1 ? $"more than one VM says it is this machine: {string.Join(", ", vms.Select(vm => vm.Guest))}" : null);
 
+    /// <summary>The same with the VMs of many agents.</summary>
+    public static MachineView Machine(ClusterId id, NodeView node, ILookup<AgentId, LinkedVm> vms) =>
+        Machine(id, node, node.Agent is { } agent ? [.. vms[agent]] : Array.Empty<LinkedVm>());
+
     private static GuestView Guest(
         ClusterId cluster, PlacedGuest placed, GuestNote? note, NodeKnown node, GuestMetrics? measured, IReadOnlyDictionary<Vmid, AgentId> agents, Freshness freshness)
     {

@@ -16,6 +16,7 @@ internal sealed class FindingSet
             .ThenByDescending(finding => finding.Cve, StringComparer.Ordinal)];
         byCve = Holes.ToDictionary(finding => finding.Cve);
         Notable = [.. Holes.Where(finding => finding is not { State: FindingState.NoFix, ExploitedSince: null, Accepted: null })];
+        QuietNumbers = [.. Holes.Except(Notable).Select(finding => finding.Cve)];
         var lines = Notable.Select(finding => $"{finding.Cve} {finding.Source} {finding.Installed} {finding.Fixed} {finding.State} "
             + $"{finding.ExploitedSince?.DayNumber} {finding.Accepted?.Id} {finding.Accepted?.Until.UtcTicks}");
         Mark = Notable is [] ? 0 : BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
@@ -29,6 +30,9 @@ internal sealed class FindingSet
 
     /// <summary>A hash of those.</summary>
     public ulong Mark { get; }
+
+    /// <summary>The numbers of the others.</summary>
+    public string[] QuietNumbers { get; }
 
     /// <summary>The vulnerability with a number; null when there is none.</summary>
     public Finding? Find(string cve) => byCve.GetValueOrDefault(cve);

@@ -17,7 +17,7 @@ public static class FindingSums
             .Select(source => new UnfixedSource(
                 source.Key.Release,
                 source.Key.Source,
-                [.. source.SelectMany(alike => alike.Key.Set.Holes).Where(IsQuiet).Select(finding => finding.Cve).Distinct()],
+                Union(source.Select(alike => alike.Key.Set.QuietNumbers)),
                 source.SelectMany(alike => alike).DistinctBy(machine => machine.AgentId).Count()));
         var unknown = machines.Where(machine => machine.Holes.Doubt is not null)
             .Select(machine => new UnknownMachine(machine.Name, machine.Holes.Doubt!.Reason));
@@ -31,15 +31,31 @@ public static class FindingSums
         };
     }
 
+    /// <summary>Joins the answers of one silo's clusters. Vulnerabilities that they have alike are in it once.</summary>
+    public static ClusterHoles Join(IReadOnlyList<ClusterHoles> clusters)
+    {
+        var groups = clusters.SelectMany(cluster => cluster.Groups).GroupBy(group => (group.Release, group.Family, group.Holes))
+            .Select(alike => alike.First() with { Machines = [.. alike.SelectMany(group => group.Machines)] });
+        var unfixed = clusters.SelectMany(cluster => cluster.Unfixed).GroupBy(source => (source.Release, source.Source))
+            .Select(alike => new UnfixedSource(
+                alike.Key.Release, alike.Key.Source, Union(alike.Select(source => source.Cves)), alike.Sum(source => source.Machines)));
+        return new([.. groups], [.. clusters.SelectMany(cluster => cluster.Unknown)], clusters.Sum(cluster => cluster.Machines))
+        {
+            Unmaintained = [.. clusters.SelectMany(cluster => cluster.Unmaintained)],
+            Unfixed = [.. unfixed],
+            PartlyCovered = clusters.Sum(cluster => cluster.PartlyCovered),
+        };
+    }
+
     /// <summary>
     /// Joins answers into one that has the same <see cref="FindingMerging.Totals"/> and is good for nothing else. It grows with the numbers
     /// that are open, and not with the machines that have them.
     /// </summary>
     public static ClusterHoles ForTotals(IReadOnlyList<ClusterHoles> clusters)
     {
-        var findings = clusters.SelectMany(cluster => cluster.Groups).SelectMany(group => group.Holes)
+        var findings = clusters.SelectMany(cluster => cluster.Groups).Select(group => group.Holes).Distinct().SelectMany(holes => holes)
             .DistinctBy(finding => (finding.Cve, finding.State, finding.ExploitedSince is null, finding.Accepted is null));
-        var unfixed = clusters.SelectMany(cluster => cluster.Unfixed).SelectMany(source => source.Cves).Distinct();
+        var unfixed = Union(clusters.SelectMany(cluster => cluster.Unfixed).Select(source => source.Cves));
         var group = new FindingGroup(string.Empty, Guests.PlatformFamily.Unknown, [.. findings], []);
         return new([group], [.. clusters.SelectMany(cluster => cluster.Unknown)], clusters.Sum(cluster => cluster.Machines))
         {
@@ -56,5 +72,10 @@ public static class FindingSums
             Family = findings.Code?.Current.System.Family ?? Guests.PlatformFamily.Unknown,
         };
 
-    private static bool IsQuiet(Finding finding) => finding is { ExploitedSince: null, Accepted: null };
+    // Most machines share their lists, so most unions are one of them.
+    private static IReadOnlyList<string> Union(IEnumerable<IReadOnlyList<string>> lists)
+    {
+        var different = lists.Distinct().ToArray();
+        return different is [var only] ? only : different.SelectMany(list => list).Distinct().ToArray();
+    }
 }

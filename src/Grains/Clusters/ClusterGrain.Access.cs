@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Protocol.Ids;
@@ -31,7 +30,7 @@ internal sealed partial class ClusterGrain
     {
         settingsChanges++;
         shown.Access = null; // a check that begins before they are read again must not have what was taken back
-        changes.Say(new(ChangeKind.Cluster, Id));
+        SayChanged();
         return Task.CompletedTask;
     }
 
@@ -137,10 +136,15 @@ internal sealed partial class ClusterGrain
         }
 
         (settingsRead, settingsReadAt) = (number, clock.GetTimestamp());
+        if (shown.Access is not null || access is not null)
+        {
+            Outdate();
+        }
+
         shown.Access = number == settingsChanges ? access : null;
         if (hadFailed && access is not null)
         {
-            changes.Say(new(ChangeKind.Cluster, Id));
+            SayChanged();
         }
     }
 

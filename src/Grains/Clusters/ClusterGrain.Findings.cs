@@ -4,7 +4,6 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Advisories;
-using NannyOrleans.Grains.Changes;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Clusters;
@@ -36,7 +35,7 @@ internal sealed partial class ClusterGrain
         bookChanges++;
         matchingFailedAt = null;
         GrainFactory.GetGrain<ISearchRequests>(0).SearchAfterOthers(Id).Ignore();
-        changes.Say(new(ChangeKind.Cluster, Id));
+        SayChanged();
         return Task.CompletedTask;
     }
 
@@ -142,7 +141,7 @@ internal sealed partial class ClusterGrain
     private async Task SayWhenMatched()
     {
         await matching;
-        changes.Say(new(ChangeKind.Cluster, Id));
+        SayChanged();
     }
 
     private async Task ReadHoles()
@@ -150,6 +149,7 @@ internal sealed partial class ClusterGrain
         var number = bookChanges;
         var readsBook = IsBookOld;
         var hasBook = false;
+        var before = (shown.Holes, shown.Holes.Lists);
         try
         {
             var book = shown.Holes.Book;
@@ -181,6 +181,11 @@ internal sealed partial class ClusterGrain
             {
                 shown.Holes = FindingMatcher.Unread(); // they may be on
             }
+        }
+
+        if (before != (shown.Holes, shown.Holes.Lists))
+        {
+            Outdate();
         }
     }
 

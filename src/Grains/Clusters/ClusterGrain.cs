@@ -27,13 +27,14 @@ internal sealed partial class ClusterGrain(
     IOptions<CheckOptions> checks,
     PatchSettings settings,
     Announcer changes,
+    ShownClusters shownClusters,
     TimeProvider clock,
     ILogger<ClusterGrain> logger) : Grain, IClusterGrain
 {
     private readonly ShownNodes shown = new();
     private readonly HashSet<NodeName> unread = [];
     private readonly HashSet<NodeName> forgotten = [];
-    private readonly Dictionary<NodeName, Freshness> told = [];
+    private readonly Dictionary<NodeName, (Freshness Freshness, bool IsOld)> told = [];
     private readonly Dictionary<NodeName, string> troubles = [];
     private ClusterIndex index = new() { Stored = new() };
     private IReadOnlyList<MachineLink> machines = [];
@@ -135,6 +136,11 @@ internal sealed partial class ClusterGrain(
 
     public Task RecordMetrics(NodeName node, NodeMetrics metrics)
     {
+        if (!SampleStates.AreSame(index.Known.GetValueOrDefault(node)?.Metrics, metrics))
+        {
+            Outdate();
+        }
+
         index = index.RecordMetrics(node, metrics, clock.GetUtcNow());
         Heard(node);
         return Task.CompletedTask;
@@ -177,13 +183,13 @@ internal sealed partial class ClusterGrain(
     {
         await GatherWithAccess();
         this.machines = machines;
-        return shown.Whole(Id, index, machines, clock.GetUtcNow());
+        return Show();
     }
 
     public async Task<ClusterOverview> Overview()
     {
         await GatherWithAccess();
-        return shown.Whole(Id, index, machines, clock.GetUtcNow()).Overview;
+        return Show().Overview;
     }
 
     public async Task<IReadOnlyList<Target>> Find(string text, IReadOnlyList<MachineLink>? machines)
@@ -214,16 +220,7 @@ internal sealed partial class ClusterGrain(
     {
         await Gather();
         this.machines = machines;
-        return
-        [
-            .. from node in Shown().Views
-               from guest in node.Guests ?? []
-               where guest.Agent is not null && guest.DeletedAt is null
-               select new LinkedVm(guest.Agent!.Value, guest.Id, guest.Vmid, Id, index.Stored.Name ?? Id.Value, node.Name, node.Agent)
-               {
-                   ClaimedBy = guest.ClaimedBy,
-               },
-        ];
+        return [.. LinkedVm.In(Id, index.Stored.Name ?? Id.Value, Shown().Views)];
     }
 
     public async Task<CampaignView> Picture(TimeSpan? pace)
@@ -269,7 +266,7 @@ internal sealed partial class ClusterGrain(
         }
 
         readAgainAt = clock.GetUtcNow() + ReadAgainAfter;
-        changes.Say(new(ChangeKind.Cluster, Id)); // to those who have looked before
+        SayChanged(); // to those who have looked before
         await TellLinks();
     }
 
@@ -315,7 +312,7 @@ internal sealed partial class ClusterGrain(
         }
         finally
         {
-            changes.Say(new(ChangeKind.Cluster, Id, node?.Value)); // also after a failure, which may have landed
+            SayChanged(node); // also after a failure, which may have landed
         }
 
         await TellLinks();
@@ -337,18 +334,20 @@ internal sealed partial class ClusterGrain(
     private void Look(Member member, DateTimeOffset now)
     {
         var fresh = Freshness.Of(index, member, now);
-        if (!told.TryGetValue(member.Node, out var before) || before != fresh)
+        var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
+        var isOld = known.IsOld(known.Inventory?.ReceivedAt, now);
+        if (!told.TryGetValue(member.Node, out var before) || before != (fresh, isOld))
         {
-            told[member.Node] = fresh;
-            changes.Say(new(ChangeKind.Cluster, Id, member.Node.Value));
-            if (before.Online && !fresh.Online)
+            told[member.Node] = (fresh, isOld);
+            SayChanged(member.Node);
+            if (before.Freshness.Online && !fresh.Online)
             {
                 AskOthers(member, now);
             }
         }
 
         NoteTroubles(member.Node, fresh.Online);
-        if (index.Known.GetValueOrDefault(member.Node)?.NextOldAfter(now) is { } at && at < agesAt)
+        if (known.NextOldAfter(now) is { } at && at < agesAt)
         {
             agesAt = at;
             aging?.Dispose();

@@ -39,19 +39,20 @@ internal sealed class ShownNodes
     }
 
     /// <summary>All nodes with their sums. The sums are made again when a node is shown differently, or a report has become old.</summary>
-    public ClusterView Whole(ClusterId cluster, ClusterIndex index, IReadOnlyList<MachineLink> machines, DateTimeOffset now)
+    public (ClusterView View, IEnumerable<AgentRow> Rows) Whole(
+        ClusterId cluster, ClusterIndex index, IReadOnlyList<MachineLink> machines, DateTimeOffset now)
     {
-        var nodes = Of(cluster, index, machines, now).Views;
+        var (nodes, rows) = Of(cluster, index, machines, now);
         var ages = index.Known.Values.Select(node => (node.IsMeasured(now), node.IsOld(node.Inventory?.ReceivedAt, now))).ToArray();
         if (whole is { } last && ReferenceEquals(last.Index, index) && last.Ages.SequenceEqual(ages)
             && last.View.Nodes.SequenceEqual<NodeView>(nodes, ReferenceEqualityComparer.Instance))
         {
-            return last.View;
+            return (last.View, rows);
         }
 
         var view = new ClusterView(TopologyView.Overview(cluster, index, nodes, now), nodes);
         whole = (index, ages, view);
-        return view;
+        return (view, rows);
     }
 
     /// <summary>One node.</summary>

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Clusters;
@@ -11,6 +12,10 @@ public static class FindingReading
     /// <summary>The open vulnerabilities of each.</summary>
     public static Task<ClusterHoles[]> SumHoles(this IGrainFactory grains, IReadOnlyList<ClusterId> part) =>
         grains.AskEach(part, (_, cluster, links) => cluster.SumHoles(links));
+
+    /// <summary>The open vulnerabilities of all that somebody sees, in any number of parts.</summary>
+    public static async Task<ClusterHoles[]> SumHoles(this IGrainFactory grains, Sight sight) =>
+        await FleetParts.OfAll(grains, sight) is { } parts ? await parts.Holes() : await grains.SumHoles(await grains.SeenClusters(sight));
 
     /// <summary>How each stands with one number.</summary>
     public static Task<CveAnswers[]> FindCve(this IGrainFactory grains, CveQuery query, IReadOnlyList<ClusterId> part) =>

@@ -14,4 +14,6 @@ internal sealed class FleetGrain([PersistentState("fleet")] IPersistentState<Fle
         stored.Replace(new FleetState { Clusters = [.. stored.State.Clusters.Except([cluster])] }, this, changes, new(ChangeKind.Fleet));
 
     public Task<IReadOnlyList<ClusterId>> Clusters() => Task.FromResult(stored.State.Clusters);
+
+    public Task<string> Revision() => Task.FromResult(stored.Etag ?? string.Empty);
 }

@@ -43,6 +43,14 @@ public interface IFleetLinksGrain : IGrainWithIntegerKey
     /// <summary>Sorts clusters and machines by the silo on which each was last read.</summary>
     [Alias("Parts")]
     Task<FleetPart[]> Parts(ClusterList asked);
+
+    /// <summary>The same for the whole fleet, without its ids. Null when it is small. The release before lacks this method.</summary>
+    [Alias("Layout")]
+    Task<FleetLayout?> Layout();
+
+    /// <summary>Gives one silo's part of a layout. It fails for a layout that is long replaced.</summary>
+    [Alias("PartOf")]
+    Task<PartLayout> PartOf(string layout, string silo);
 }
 
 [Reentrant]
@@ -72,6 +80,11 @@ internal sealed partial class FleetLinksGrain(TimeProvider clock, ILogger<FleetL
         changes++;
         hasMachines |= cluster.IsMachine;
         Outdate(cluster, ++readings);
+        if (layouts.Count > 0)
+        {
+            changedSinceLayout.Add(cluster);
+        }
+
         return Task.CompletedTask;
     }
 
@@ -193,6 +206,11 @@ internal sealed partial class FleetLinksGrain(TimeProvider clock, ILogger<FleetL
             {
                 joined = null;
                 duties = null;
+            }
+
+            if (joined is null || before.Links.Silo != links.Silo)
+            {
+                layout = null;
             }
 
             known[cluster] = (number, links);

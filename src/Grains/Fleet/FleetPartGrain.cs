@@ -9,60 +9,16 @@ using Orleans.Runtime.Placement;
 
 namespace NannyOrleans.Grains.Fleet;
 
-/// <summary>
-/// Asks the clusters and machines of one silo, and gives one answer for all of them; key: that silo's address. Calls within a silo are
-/// not serialized. It keeps nothing, and its answers are right wherever it and those grains are.
-/// </summary>
-[GrainInterfaceType("fleet-part")]
-public interface IFleetPartGrain : IGrainWithStringKey
-{
-    /// <summary>Sums some clusters and machines.</summary>
-    [Alias("Summary")]
-    Task<FleetSummary> Summary(ClusterList part);
-
-    /// <inheritdoc cref="FindingSums.ForTotals"/>
-    [Alias("HoleTotals")]
-    Task<ClusterHoles> HoleTotals(ClusterList part);
-
-    /// <inheritdoc cref="IClusterGrain.HasUnreadNode"/>
-    [Alias("HasUnreadNode")]
-    Task<bool> HasUnreadNode(ClusterList part);
-
-    /// <summary>Lists the VMs of some clusters that have an agent inside.</summary>
-    [Alias("Linked")]
-    Task<VmList> Linked(ClusterList part);
-
-    /// <summary>Answers a query over some clusters and machines.</summary>
-    /// <param name="query">The query.</param>
-    /// <param name="part">The clusters and machines.</param>
-    /// <param name="vms">The VMs that those machines are inside.</param>
-    [Alias("List")]
-    Task<PartPage> List(AgentQuery query, ClusterList part, VmList vms);
-
-    /// <summary>Names, for each filter, the clusters and machines in which it selects anything.</summary>
-    [Alias("Having")]
-    Task<ClusterId[][]> Having(string[] filters, ClusterList part, VmList vms);
-}
-
-/// <summary>Many clusters and machines as one JSON document. In an array, each would travel as a document of its own.</summary>
-/// <param name="Ids">Their ids.</param>
-public sealed record ClusterList(IReadOnlyList<ClusterId> Ids);
-
-/// <summary>Many VMs that have an agent inside, as one JSON document.</summary>
-/// <param name="All">The VMs.</param>
-public sealed record VmList(IReadOnlyList<LinkedVm> All);
-
-/// <summary>A part's answer to a query.</summary>
-/// <param name="Page">The answer.</param>
-/// <param name="Homes">The cluster or machine of each of its rows.</param>
-public sealed record PartPage(AgentPage Page, IReadOnlyList<ClusterId> Homes);
-
 [Reentrant]
 [RandomPlacement]
 [GrainType("fleet-part")]
-internal sealed class FleetPartGrain : Grain, IFleetPartGrain, IIncomingGrainCallFilter
+internal sealed class FleetPartGrain(ShownClusters shownClusters, TimeProvider clock) : Grain, IFleetPartGrain, IIncomingGrainCallFilter
 {
-    private static readonly AgentQuery Everything = new(Filter: null, Sort: null, Take: null, Deleted: false);
+    private PartLayout? layout;
+    private VmList? ownVms;
+    private (Dictionary<string, VmList> BySilo, ILookup<AgentId, LinkedVm>? ByAgent) allVms = ([], null);
+
+    private DateTimeOffset Hour => Freshness.HourOf(clock.GetUtcNow());
 
     // The hint was for this grain. It must not place the clusters that this wakes, nor their nodes.
     public Task Invoke(IIncomingGrainCallContext context)
@@ -72,70 +28,158 @@ internal sealed class FleetPartGrain : Grain, IFleetPartGrain, IIncomingGrainCal
     }
 
     public async Task<FleetSummary> Summary(ClusterList part) =>
-        FleetSummary.Of(await Task.WhenAll(part.Ids.Select(id => Cluster(id).Overview())));
+        FleetSummary.Of([.. (await Read(await ClustersOf(part))).Select(shown => shown.View.Overview)]);
 
-    // One after the other. Nobody waits for this, and all at once would take every thread from the requests of people.
-    public async Task<ClusterHoles> HoleTotals(ClusterList part)
+    public async Task<FleetCensus> Census(ClusterList part) =>
+        FleetCensus.Of([.. (await Read(await ClustersOf(part))).Select(shown => (shown.View.Id, shown.View.Overview))]);
+
+    public async Task<BriefList> Briefs(ClusterList part) =>
+        new([.. (await ReadWithoutMachines(part)).Select(shown => shown.View.Overview.Brief)]);
+
+    public async Task<PackedHoles> Holes(ClusterList part) => PackedHoles.Of(FindingSums.Join(await ReadHoles(part)));
+
+    public async Task<ClusterHoles> HoleTotals(ClusterList part) => FindingSums.ForTotals(await ReadHoles(part));
+
+    public async Task<bool> HasUnreadNode(ClusterList part)
     {
-        var found = new List<ClusterHoles>();
-        foreach (var id in part.Ids)
-        {
-            found.AddRange(await GrainFactory.SumHoles([id]));
-        }
-
-        return FindingSums.ForTotals(found);
+        var ids = part.Layout is null ? part.Ids : (await ClustersOf(part)).Select(cluster => cluster.Id);
+        return (await Task.WhenAll(ids.Where(id => !shownClusters.Has(id)).Select(id => Cluster(id).HasUnreadNode()))).Contains(true);
     }
 
-    public async Task<bool> HasUnreadNode(ClusterList part) =>
-        (await Task.WhenAll(part.Ids.Select(id => Cluster(id).HasUnreadNode()))).Contains(true);
+    public async Task<VmList> Linked(ClusterList part) => new([.. (await ReadWithoutMachines(part)).SelectMany(shown => shown.Vms)]);
 
-    public async Task<VmList> Linked(ClusterList part)
+    public async Task<VmList?> LinkedSince(ClusterList part, string? revision)
     {
-        var withVms = (await GrainFactory.WithLinks(part.Ids)).Where(cluster => cluster.Links.Count > 0);
-        var linked = await Task.WhenAll(withVms.Select(cluster => Cluster(cluster.Id).Linked(cluster.Links)));
-        return new([.. linked.SelectMany(vms => vms)]);
+        var vms = await Linked(part);
+        if (ownVms is null || !ownVms.All.SequenceEqual(vms.All))
+        {
+            ownVms = vms with { Revision = Guid.NewGuid().ToString() };
+        }
+
+        return ownVms.Revision == revision ? null : ownVms;
     }
 
     public async Task<PartPage> List(AgentQuery query, ClusterList part, VmList vms)
     {
-        var clusters = await GrainFactory.WithLinks(part.Ids);
-        var pages = await Task.WhenAll(clusters.Select(cluster => Cluster(cluster.Id).List(query, cluster.Links)));
-        var machines = await RowsOfMachines(part, vms);
-        var page = query.Merge([.. pages, query.Of(machines.Select(machine => machine.Row))]);
-
-        var taken = page.Rows.ToHashSet<AgentRow>(ReferenceEqualityComparer.Instance);
-        var ofClusters = clusters.Zip(pages).SelectMany(answer => answer.Second.Rows, (answer, row) => (Home: answer.First.Id, Row: row));
-        var homes = new Dictionary<AgentRow, ClusterId>(ReferenceEqualityComparer.Instance);
-        foreach (var (home, row) in ofClusters.Concat(machines).Where(found => taken.Contains(found.Row)))
+        var clusters = await ClustersOf(part);
+        var around = await VmsOf(part, vms);
+        var shown = await Read(clusters, query.NamesMeasurement);
+        var (page, taken) = query.Of(RowsOf(clusters, shown, around), found => found.Row);
+        if (!query.NamesMeasurement)
         {
-            homes[row] = home;
+            page = page with { Rows = await Task.WhenAll(taken.Select(found => Measured(found.Home, found.Row, around))) };
         }
 
-        return new(page, [.. page.Rows.Select(row => homes[row])]);
+        return new(page, [.. taken.Select(found => found.Home.Id)])
+        {
+            Places = part.Layout is null ? null : [.. taken.Select(found => found.Home.Place)],
+        };
     }
 
     public async Task<ClusterId[][]> Having(string[] filters, ClusterList part, VmList vms)
     {
-        var clusters = await GrainFactory.WithLinks(part.Ids);
-        var pages = await Task.WhenAll(clusters.Select(cluster => Cluster(cluster.Id).List(Everything, cluster.Links)));
-        var machines = await RowsOfMachines(part, vms);
+        var around = await VmsOf(part, vms);
+        var shown = await Read(await ClustersOf(part), filters.Any(AgentFilter.NamesMeasurement));
         return [.. filters.Select(HavingOne)];
 
         ClusterId[] HavingOne(string filter)
         {
             var test = AgentFilter.ParseStored(filter).Test ?? throw new FormatException("The filter was not checked.");
-            return
-            [
-                .. clusters.Where((_, at) => pages[at].Rows.Any(test)).Select(cluster => cluster.Id),
-                .. machines.Where(machine => test(machine.Row)).Select(machine => machine.Home),
-            ];
+            var having = shown.Where(cluster => cluster.Rows(around).Any(row => row is not GuestRow { DeletedAt: not null } && test(row)));
+            return [.. having.Select(cluster => cluster.View.Id)];
         }
     }
 
-    private async Task<List<(ClusterId Home, AgentRow Row)>> RowsOfMachines(ClusterList part, VmList vms)
+    private static IEnumerable<(PlacedCluster Home, AgentRow Row)> RowsOf(
+        IReadOnlyList<PlacedCluster> clusters, ShownCluster[] shown, ILookup<AgentId, LinkedVm> around)
     {
-        var views = await Task.WhenAll(part.Ids.Where(id => id.IsMachine).Select(id => Cluster(id).View([])));
-        return [.. FleetReading.Machines(views, vms.All).Select(machine => (machine.Id, (AgentRow)MachineRow.Of(machine)))];
+        foreach (var (home, cluster) in clusters.Zip(shown))
+        {
+            foreach (var row in cluster.Rows(around))
+            {
+                yield return (home, row);
+            }
+        }
+    }
+
+    // A row as it is now, with its newest measurements. One that has gone in this moment stays as it was.
+    private async Task<AgentRow> Measured(PlacedCluster home, AgentRow row, ILookup<AgentId, LinkedVm> around)
+    {
+        if ((await Cluster(home.Id).Find(row.Id, home.Links)).FirstOrDefault(found => found.Id == row.Id) is not { } target)
+        {
+            return row;
+        }
+
+        return home.Id.IsMachine ? MachineRow.Of(TopologyView.Machine(home.Id, target.Node, around)) : AgentRow.Of(target) ?? row;
+    }
+
+    private async Task<IReadOnlyList<PlacedCluster>> ClustersOf(ClusterList part)
+    {
+        if (part.Layout is { } id)
+        {
+            return (await LayoutOf(id)).Clusters;
+        }
+
+        var links = (await GrainFactory.WithLinks(part.Ids)).DistinctBy(cluster => cluster.Id).ToDictionary(cluster => cluster.Id);
+        return [.. part.Ids.OrderBy(one => one.IsMachine).Select(one => new PlacedCluster(one, 0, links.GetValueOrDefault(one)?.Links ?? []))];
+    }
+
+    private async Task<PartLayout> LayoutOf(string id)
+    {
+        if (layout?.Layout.Id != id)
+        {
+            layout = await GrainFactory.Links().PartOf(id, this.GetPrimaryKeyString());
+        }
+
+        return layout;
+    }
+
+    // The lookup stays the same object while no VM changes, and so do the rows of all machines.
+    private async Task<ILookup<AgentId, LinkedVm>> VmsOf(ClusterList part, VmList given)
+    {
+        if (part.Layout is null)
+        {
+            return given.All.ToLookup(vm => vm.Agent);
+        }
+
+        var silos = (await LayoutOf(part.Layout)).Layout.Silos;
+        var (known, byAgent) = allVms;
+        var news = await Task.WhenAll(silos.Select(silo =>
+            FleetParts.Ask(GrainFactory, silo, grain => grain.LinkedSince(part, known.GetValueOrDefault(silo)?.Revision))));
+        if (byAgent is null || known.Count != silos.Count || news.Any(vms => vms is not null))
+        {
+            var bySilo = silos.Zip(news).ToDictionary(answer => answer.First, answer => answer.Second ?? known[answer.First]);
+            byAgent = bySilo.Values.SelectMany(vms => vms.All).ToLookup(vm => vm.Agent);
+            allVms = (bySilo, byAgent);
+        }
+
+        return byAgent;
+    }
+
+    private async Task<ShownCluster[]> ReadWithoutMachines(ClusterList part) =>
+        await Read([.. (await ClustersOf(part)).TakeWhile(cluster => !cluster.Id.IsMachine)]);
+
+    private async Task<ShownCluster[]> Read(IReadOnlyList<PlacedCluster> clusters, bool withMeasurements = false)
+    {
+        var hour = Hour;
+        var shown = clusters.Select(cluster => withMeasurements ? null : shownClusters.Find(cluster.Id, cluster.Links, hour)).ToArray();
+        await Portions.Ask(Enumerable.Range(0, shown.Length).Where(place => shown[place] is null), async place =>
+        {
+            var (id, _, links) = clusters[place];
+            var view = await Cluster(id).View(links);
+            var kept = withMeasurements ? null : shownClusters.Find(id, links, hour);
+            return shown[place] = kept ?? new(view, AgentRow.Of(view), links, hour);
+        });
+        return shown!;
+    }
+
+    private async Task<ClusterHoles[]> ReadHoles(ClusterList part)
+    {
+        var shown = await Read(await ClustersOf(part));
+        await Portions.Ask(
+            shown.Where(cluster => cluster.Holes is null),
+            async cluster => cluster.Holes = await Cluster(cluster.View.Id).SumHoles(cluster.Links));
+        return [.. shown.Select(cluster => cluster.Holes!)];
     }
 
     private IClusterGrain Cluster(ClusterId id) => GrainFactory.GetGrain<IClusterGrain>(id.Value);

@@ -1,6 +1,8 @@
+using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Protocol.Ids;
 using Orleans.Runtime.Placement;
 
@@ -19,8 +21,12 @@ public sealed record FleetPart(string? Silo, IReadOnlyList<ClusterId> Clusters, 
 /// <param name="grains">The control plane.</param>
 /// <param name="ids">The clusters and machines.</param>
 /// <param name="parts">The same by their silos.</param>
-public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> ids, IReadOnlyList<FleetPart> parts)
+/// <param name="layout">For the whole fleet: the <see cref="FleetLayout"/> that stands in place of all ids.</param>
+public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> ids, IReadOnlyList<FleetPart> parts, string? layout = null)
 {
+    /// <summary>The key of the part whose silo is not known.</summary>
+    internal const string UnknownSilo = "unknown";
+
     /// <summary>The most clusters and machines that are asked one by one.</summary>
     public const int MostAskedSingly = 50;
 
@@ -38,22 +44,44 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
         return new(grains, ids, await grains.Links().Parts(new(ids)));
     }
 
+    /// <summary>Finds the silos of the whole fleet. Null when it is small, for somebody who sees a part, and during an upgrade.</summary>
+    public static async Task<FleetParts?> OfAll(IGrainFactory grains, Sight sight)
+    {
+        if (sight != Sight.All || !await grains.AreAllSilosUpgraded() || await grains.Links().Layout() is not { } all)
+        {
+            return null;
+        }
+
+        return new(grains, [], [.. all.Silos.Select(silo => new FleetPart(silo, [], []))], all.Id);
+    }
+
+    /// <summary>Counts them for metrics. Only for <see cref="OfAll"/>, as are the next two: an older silo could not answer.</summary>
+    public async Task<FleetCensus> Census() => FleetCensus.Sum(await AskEach((grain, part) => grain.Census(ListOf(part))));
+
+    /// <summary>Names the Proxmox VE clusters.</summary>
+    public async Task<IEnumerable<ClusterBrief>> Briefs() =>
+        (await AskEach((grain, part) => grain.Briefs(ListOf(part)))).SelectMany(briefs => briefs.All);
+
+    /// <summary>Reads their open vulnerabilities.</summary>
+    public Task<ClusterHoles[]> Holes() => AskEach(async (grain, part) => (await grain.Holes(ListOf(part))).Unpack());
+
     /// <summary>Sums them.</summary>
-    public async Task<FleetSummary> Summary() => FleetSummary.Sum(await AskEach((grain, part) => grain.Summary(new(part.Clusters))));
+    public async Task<FleetSummary> Summary() => FleetSummary.Sum(await AskEach((grain, part) => grain.Summary(ListOf(part))));
 
     /// <summary>Reads their open vulnerabilities, as far as <see cref="FindingMerging.Totals"/> needs them.</summary>
-    public Task<ClusterHoles[]> HoleTotals() => AskEach((grain, part) => grain.HoleTotals(new(part.Clusters)));
+    public Task<ClusterHoles[]> HoleTotals() => AskEach((grain, part) => grain.HoleTotals(ListOf(part)));
 
     /// <summary>True when the reports of one of their hosts can't be read now.</summary>
-    public async Task<bool> HasUnreadNode() => (await AskEach((grain, part) => grain.HasUnreadNode(new(part.Clusters)))).Contains(true);
+    public async Task<bool> HasUnreadNode() => (await AskEach((grain, part) => grain.HasUnreadNode(ListOf(part)))).Contains(true);
 
     /// <summary>Answers a query. Without an order, clusters come before machines, and both in the order of their ids' list.</summary>
     public async Task<AgentPage> List(AgentQuery query)
     {
         var vms = await Vms();
-        var pages = await AskEach((grain, part) => grain.List(query, new(part.Clusters), VmsOf(part, vms)));
+        var pages = await AskEach((grain, part) => grain.List(query, ListOf(part), VmsOf(part, vms)));
         var places = ids.OrderBy(id => id.IsMachine).Distinct().Index().ToDictionary(entry => entry.Item, entry => entry.Index);
-        var rows = pages.SelectMany(answer => answer.Page.Rows.Zip(answer.Homes)).OrderBy(found => places[found.Second]);
+        var rows = pages.SelectMany(answer => answer.Page.Rows.Zip(answer.Places ?? answer.Homes.Select(home => places[home])))
+            .OrderBy(found => found.Second);
         var all = new AgentPage(pages.Sum(answer => answer.Page.Total), [.. rows.Select(found => found.First)])
         {
             Ids = [.. pages.SelectMany(answer => answer.Page.Ids)],
@@ -65,8 +93,19 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
     public async Task<ClusterId[][]> Having(string[] filters)
     {
         var vms = await Vms();
-        var found = await AskEach((grain, part) => grain.Having(filters, new(part.Clusters), VmsOf(part, vms)));
+        var found = await AskEach((grain, part) => grain.Having(filters, ListOf(part), VmsOf(part, vms)));
         return [.. filters.Select((_, at) => found.SelectMany(ofPart => ofPart[at]).ToArray())];
+    }
+
+    // The context is that of this one call: it ends with the asynchronous method.
+    internal static async Task<T> Ask<T>(IGrainFactory grains, string silo, Func<IFleetPartGrain, Task<T>> ask)
+    {
+        if (silo is not UnknownSilo)
+        {
+            RequestContext.Set(IPlacementDirector.PlacementHintKey, SiloAddress.FromParsableString(silo));
+        }
+
+        return await ask(grains.GetGrain<IFleetPartGrain>(silo));
     }
 
     private async Task<LinkedVm[]> Vms()
@@ -87,19 +126,8 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
         return new([.. vms.Where(vm => part.Silo is null || agents.Contains(vm.Agent))]);
     }
 
-    private Task<T[]> AskEach<T>(Func<IFleetPartGrain, FleetPart, Task<T>> ask)
-    {
-        return Task.WhenAll(parts.Select(Ask));
+    private ClusterList ListOf(FleetPart part) => new(part.Clusters) { Layout = layout };
 
-        // The context is that of this one call: it ends with the asynchronous method.
-        async Task<T> Ask(FleetPart part)
-        {
-            if (part.Silo is { } silo)
-            {
-                RequestContext.Set(IPlacementDirector.PlacementHintKey, SiloAddress.FromParsableString(silo));
-            }
-
-            return await ask(grains.GetGrain<IFleetPartGrain>(part.Silo ?? "unknown"), part);
-        }
-    }
+    private Task<T[]> AskEach<T>(Func<IFleetPartGrain, FleetPart, Task<T>> ask) =>
+        Task.WhenAll(parts.Select(part => Ask(grains, part.Silo ?? UnknownSilo, grain => ask(grain, part))));
 }

@@ -21,24 +21,37 @@ public static class FleetReading
     public static async Task<Topology> ReadRelated(this IGrainFactory grains, IEnumerable<ClusterId> clusters) =>
         await grains.ReadPart(await grains.Links().WithRelated([.. clusters]));
 
-    /// <summary>All clusters, without their nodes, by name and then id.</summary>
-    public static async Task<IReadOnlyList<ClusterOverview>> ReadClusters(this IGrainFactory grains, Sight sight)
+    /// <summary>Names all clusters, by name and then id.</summary>
+    public static async Task<IReadOnlyList<ClusterBrief>> ReadClusters(this IGrainFactory grains, Sight sight)
     {
-        var ids = await grains.SeenClusters(sight);
-        var clusters = await Task.WhenAll(ids.Where(id => !id.IsMachine).Select(id => grains.Cluster(id).Overview()));
-        return [.. clusters.OrderBy(view => view.Name, StringComparer.Ordinal).ThenBy(view => view.Id.Value, StringComparer.Ordinal)];
+        IEnumerable<ClusterBrief> clusters;
+        if (await FleetParts.OfAll(grains, sight) is { } parts)
+        {
+            clusters = await parts.Briefs();
+        }
+        else
+        {
+            var ids = await grains.SeenClusters(sight);
+            clusters = (await grains.ReadOverviews(ids.Where(id => !id.IsMachine))).Select(cluster => cluster.Brief);
+        }
+
+        return [.. clusters.OrderBy(one => one.Name, StringComparer.Ordinal).ThenBy(one => one.Id.Value, StringComparer.Ordinal)];
     }
+
+    /// <summary>Some clusters or machines, without their nodes.</summary>
+    public static Task<ClusterOverview[]> ReadOverviews(this IGrainFactory grains, IEnumerable<ClusterId> ids) =>
+        Task.WhenAll(ids.Select(id => grains.Cluster(id).Overview()));
 
     /// <summary>All clusters and machines in a few numbers.</summary>
     public static async Task<FleetSummary> ReadSummary(this IGrainFactory grains, Sight sight)
     {
-        var ids = await grains.SeenClusters(sight);
-        if (await FleetParts.Of(grains, ids) is { } parts)
+        if (await FleetParts.OfAll(grains, sight) is { } all)
         {
-            return await parts.Summary();
+            return await all.Summary();
         }
 
-        return FleetSummary.Of(await Task.WhenAll(ids.Select(id => grains.Cluster(id).Overview())));
+        var ids = await grains.SeenClusters(sight);
+        return await FleetParts.Of(grains, ids) is { } parts ? await parts.Summary() : FleetSummary.Of(await grains.ReadOverviews(ids));
     }
 
     /// <summary>One Proxmox VE cluster; null when there is none of this id.</summary>
@@ -80,8 +93,15 @@ public static class FleetReading
     }
 
     /// <summary>Whether there is a host whose reports can't be read now: what is not found may be among them.</summary>
-    public static async Task<bool> HasUnreadNode(this IGrainFactory grains, Sight sight) =>
-        await grains.HasUnreadNode(await grains.SeenClusters(sight));
+    public static async Task<bool> HasUnreadNode(this IGrainFactory grains, Sight sight)
+    {
+        if (await FleetParts.OfAll(grains, sight) is { } all)
+        {
+            return await all.HasUnreadNode();
+        }
+
+        return await grains.HasUnreadNode(await grains.SeenClusters(sight));
+    }
 
     /// <summary>The same for some clusters and machines.</summary>
     public static async Task<bool> HasUnreadNode(this IGrainFactory grains, IEnumerable<ClusterId> clusters)
@@ -96,8 +116,15 @@ public static class FleetReading
     }
 
     /// <summary>The hosts, guests and machines that a query selects. Clusters evaluate it over what is theirs.</summary>
-    public static async Task<AgentPage> List(this IGrainFactory grains, AgentQuery query, Sight sight) =>
-        await grains.List(query, await grains.SeenClusters(sight));
+    public static async Task<AgentPage> List(this IGrainFactory grains, AgentQuery query, Sight sight)
+    {
+        if (query.Take <= FleetParts.MostRows && await FleetParts.OfAll(grains, sight) is { } all)
+        {
+            return await all.List(query);
+        }
+
+        return await grains.List(query, await grains.SeenClusters(sight));
+    }
 
     /// <summary>The same for some clusters and machines.</summary>
     public static async Task<AgentPage> List(this IGrainFactory grains, AgentQuery query, IReadOnlyList<ClusterId> part)
@@ -206,18 +233,8 @@ public static class FleetReading
 
         var withVms = clusters.Where(cluster => cluster.Links.Count > 0);
         var linked = await Task.WhenAll(withVms.Select(cluster => grains.Cluster(cluster.Id).Linked(cluster.Links)));
-        return Machines(machines, linked.SelectMany(ofCluster => ofCluster));
-    }
-
-    internal static IReadOnlyList<MachineView> Machines(IEnumerable<ClusterView> machines, IEnumerable<LinkedVm> linked)
-    {
-        var vms = linked.ToLookup(vm => vm.Agent);
-        return
-        [
-            .. from machine in machines
-               from node in machine.Nodes
-               select TopologyView.Machine(machine.Id, node, node.Agent is { } agent ? [.. vms[agent]] : []),
-        ];
+        var vms = linked.SelectMany(ofCluster => ofCluster).ToLookup(vm => vm.Agent);
+        return [.. machines.SelectMany(machine => machine.Nodes, (machine, node) => TopologyView.Machine(machine.Id, node, vms))];
     }
 
     private static IClusterGrain Cluster(this IGrainFactory grains, ClusterId id) => grains.GetGrain<IClusterGrain>(id.Value);

@@ -17,6 +17,10 @@ public interface IFleetGrain : IGrainWithIntegerKey
     /// <summary>All clusters, in the order they came.</summary>
     [Alias("Clusters")]
     Task<IReadOnlyList<ClusterId>> Clusters();
+
+    /// <summary>Gives a text that is another one after each change of the list. The release before lacks this method.</summary>
+    [Alias("Revision")]
+    Task<string> Revision();
 }
 
 /// <summary>What is stored of the fleet.</summary>

@@ -43,6 +43,22 @@ public static class GroupReading
         return FleetMember.Of(await grains.ReadRelated(clusters), rules);
     }
 
+    /// <summary>
+    /// Names the clusters and machines that have a row of one of these filters, or a host whose guests are not known. Null in a fleet
+    /// that is small enough to be read whole.
+    /// </summary>
+    public static async Task<ClusterId[]?> ClustersThatMayHave(this IGrainFactory grains, IEnumerable<string> filters)
+    {
+        const string WithUnknownGuests = "proxmox_role=='host'&&guest_count==null";
+        if (await FleetParts.OfAll(grains, Sight.All) is not { } parts)
+        {
+            return null;
+        }
+
+        var having = await parts.Having([.. filters, WithUnknownGuests]);
+        return [.. having.SelectMany(clusters => clusters).Distinct()];
+    }
+
     /// <summary>Replaces an asker's tickets in the line, and says what each waits for. The others may begin.</summary>
     public static async Task<Dictionary<JobId, string>> AskForTurn(
         this IGrainFactory grains, GroupRules rules, string owner, Ticket[] tickets)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 
@@ -11,6 +12,8 @@ namespace NannyOrleans.Protocol.Ids;
 [JsonConverter(typeof(TextIdJsonConverter<ClusterId>))]
 public readonly record struct ClusterId : ITextId<ClusterId>
 {
+    private static readonly SearchValues<char> HexDigits = SearchValues.Create("0123456789abcdef");
+
     private readonly string? value;
 
     private ClusterId(string value) => this.value = value;
@@ -31,7 +34,7 @@ public readonly record struct ClusterId : ITextId<ClusterId>
     public static bool TryParse([NotNullWhen(true)] string? s, IFormatProvider? provider, out ClusterId result)
     {
         var text = s?.Trim() ?? string.Empty;
-        var valid = text.Length is 17 && text[0] is 'c' or 'm' && text.Skip(1).All(char.IsAsciiHexDigitLower);
+        var valid = text.Length is 17 && text[0] is 'c' or 'm' && !text.AsSpan(1).ContainsAnyExcept(HexDigits);
         result = valid ? new(text) : default;
         return valid;
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
+using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
@@ -128,15 +129,7 @@ internal sealed partial class FleetSurvey : RecurringService
 
             if (book.IsOn)
             {
-                // A few at a time: the answers of a large fleet would not fit into memory together.
-                ClusterHoles[] clusters = [];
-                foreach (var some in (await grains.GetGrain<IFleetGrain>(0).Clusters()).Chunk(AtOnce))
-                {
-                    var parts = await FleetParts.Of(grains, some);
-                    var found = parts is null ? await grains.SumHoles(some) : await parts.HoleTotals();
-                    clusters = [FindingSums.ForTotals([.. clusters, .. found])];
-                }
-
+                var clusters = await SumHoles();
                 figures.Add(new("nanny.vulnerabilities.unchecked", clusters.Sum(cluster => cluster.Unknown.Count)));
                 var sums = FindingMerging.Known(book, clusters, now);
                 figures.AddRange(sums.Select(sum => new Figure("nanny.vulnerabilities", sum.Value, sum.Key)));
@@ -150,43 +143,64 @@ internal sealed partial class FleetSurvey : RecurringService
         return figures;
     }
 
+    private async Task<ClusterHoles[]> SumHoles()
+    {
+        if (await FleetParts.OfAll(grains, Sight.All) is { } parts)
+        {
+            return await parts.HoleTotals();
+        }
+
+        // A few at a time: during an upgrade the fleet may be large, and its answers would not fit into memory together.
+        ClusterHoles[] clusters = [];
+        foreach (var some in (await grains.GetGrain<IFleetGrain>(0).Clusters()).Chunk(AtOnce))
+        {
+            clusters = [FindingSums.ForTotals([.. clusters, .. await grains.SumHoles(some)])];
+        }
+
+        return clusters;
+    }
+
     private async Task<IReadOnlyList<Figure>> LookAtFleet(CancellationToken cancellationToken)
     {
-        var (nodes, clusters) = (new Dictionary<NodeStatus, int>(), new Dictionary<string, int>());
-        var verdicts = new List<VerdictCounts?>();
+        var census = await CountInParts() ?? await CountSingly(cancellationToken);
+        var nodes = census.Nodes;
+        (NodeStatus Status, int Count)[] byStatus =
+        [
+            (NodeStatus.NoAgent, nodes.NoAgent), (NodeStatus.Offline, nodes.Offline), (NodeStatus.Online, nodes.Online - nodes.Maintenance),
+            (NodeStatus.Maintenance, nodes.Maintenance),
+        ];
+        return
+        [
+            .. byStatus.Select(some => new Figure("nanny.nodes", some.Count, Instruments.Word(some.Status))),
+            .. FleetCensus.QuorumStates.Select(quorum => new Figure("nanny.clusters", census.Quorums.GetValueOrDefault(quorum), quorum)),
+            .. FiguresOf(census.Verdicts),
+        ];
+    }
+
+    // Null for a small fleet, and when a cluster can't be asked.
+    private async Task<FleetCensus?> CountInParts()
+    {
+        try
+        {
+            return await FleetParts.OfAll(grains, Sight.All) is { } parts ? await parts.Census() : null;
+        }
+        catch (Exception failure)
+        {
+            LogPartsNotAsked(failure.Message);
+            return null;
+        }
+    }
+
+    private async Task<FleetCensus> CountSingly(CancellationToken cancellationToken)
+    {
+        var counted = new List<FleetCensus>();
         foreach (var some in (await grains.GetGrain<IFleetGrain>(0).Clusters()).Chunk(AtOnce))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            foreach (var (id, cluster) in some.Zip(await Task.WhenAll(some.Select(Ask))))
-            {
-                if (!id.IsMachine)
-                {
-                    var quorum = cluster switch
-                    {
-                        { Clustered: false } => "standalone",
-                        { Quorate: true } => "quorate",
-                        { Quorate: false } => "lost",
-                        _ => Unknown,
-                    };
-                    clusters[quorum] = clusters.GetValueOrDefault(quorum) + 1;
-                }
-
-                verdicts.Add(cluster?.Verdicts);
-                Count(NodeStatus.Online, cluster?.NodeCount.Online - cluster?.NodeCount.Maintenance);
-                Count(NodeStatus.Maintenance, cluster?.NodeCount.Maintenance);
-                Count(NodeStatus.Offline, cluster?.NodeCount.Offline);
-                Count(NodeStatus.NoAgent, cluster?.NodeCount.NoAgent);
-            }
+            counted.Add(FleetCensus.Of([.. some.Zip(await Task.WhenAll(some.Select(Ask)))]));
         }
 
-        return
-        [
-            .. Enum.GetValues<NodeStatus>().Select(status => new Figure("nanny.nodes", nodes.GetValueOrDefault(status), Instruments.Word(status))),
-            .. ((string[])["quorate", "lost", "standalone", Unknown]).Select(quorum => new Figure("nanny.clusters", clusters.GetValueOrDefault(quorum), quorum)),
-            .. FiguresOf(VerdictCounts.Sum(verdicts)),
-        ];
-
-        void Count(NodeStatus status, int? more) => nodes[status] = nodes.GetValueOrDefault(status) + (more ?? 0);
+        return FleetCensus.Sum(counted);
     }
 
     private static Figure[] FiguresOf(VerdictCounts? counts)
@@ -263,6 +277,9 @@ internal sealed partial class FleetSurvey : RecurringService
 
     [LoggerMessage(3029, LogLevel.Warning, "Vulnerabilities could not be counted for metrics: {Reason}", EventName = "HolesNotSurveyed")]
     private partial void LogHolesNotRead(string reason);
+
+    [LoggerMessage(3030, LogLevel.Debug, "Each cluster is asked for metrics, since a silo has failed: {Reason}")]
+    private partial void LogPartsNotAsked(string reason);
 
     [LoggerMessage(3022, LogLevel.Warning, "Cluster {Cluster} could not be asked for metrics: {Reason}", EventName = "ClusterNotSurveyed")]
     private partial void LogNotAsked(ClusterId cluster, string reason);

@@ -45,11 +45,11 @@ public sealed class ShownNodesTests
     [Fact]
     public void Views_rows_and_sums_have_the_newest_sample()
     {
-        Assert.Equal(10, shown.Whole(cluster, first, [], Start).Nodes[0].Metrics!.CpuPercent);
+        Assert.Equal(10, shown.Whole(cluster, first, [], Start).View.Nodes[0].Metrics!.CpuPercent);
         Assert.Equal(3, shown.Of(cluster, first, [], Start).Rows.Count());
         var next = first.RecordMetrics(Some.Pve1, Sample(80), Later);
 
-        var view = shown.Whole(cluster, next, [], Later);
+        var view = shown.Whole(cluster, next, [], Later).View;
         var rows = shown.Of(cluster, next, [], Later).Rows.ToArray();
 
         Assert.True(view.Nodes[0] is { Metrics.CpuPercent: 80, Guests: [{ Metrics.CpuCores: 0.8 }, _] });
@@ -80,7 +80,7 @@ public sealed class ShownNodesTests
     // The host, then its guests.
     private MachineStatus[] Statuses(ClusterIndex index, DateTimeOffset now)
     {
-        var node = shown.Whole(cluster, index, [], now).Nodes[0];
+        var node = shown.Whole(cluster, index, [], now).View.Nodes[0];
         return [node.MachineStatus!, .. node.Guests!.Select(guest => guest.MachineStatus!)];
     }
 

@@ -157,6 +157,7 @@ public sealed partial class FleetShapeTests : IDisposable
     [
         Plain(await grains.ReadTopology(Sight.All)),
         Plain(await grains.ReadClusters(Sight.All)),
+        Plain(await grains.ReadOverviews(await grains.SeenClusters(Sight.All))),
         Plain(await grains.List(new(null, null, null, Deleted: true), Sight.All)),
         Plain(await grains.List(new("proxmox_role=='guest' && tags=='prod'", "-name", 5, Deleted: false), Sight.All)),
         Plain(await grains.Find("web-01", Sight.All)),
