@@ -1,11 +1,11 @@
 # shellcheck shell=sh disable=SC2016,SC2034,SC2154 # awk's own text; common.sh and apt-update.sh set and ask for variables
 # All packages of dpkg, whose they are, and what Proxmox's changelogs say of them and of newer ones. Part of apt-update.sh.
 
-# A check that has asked for all versions already does not ask again.
+# A run that has asked for all versions already does not ask again: after an installation, apt would first make its cache anew.
 list_packages() {
     [ -s "$work/archive-list" ] || return 1
     tables=$work/version-tables
-    if [ "$mode" != dry-run ] || [ ! -s "$work/version-list" ]; then
+    if ! has_all_versions; then
         tables=$work/installed-tables
         awk -F '\t' '$4 != "not-installed" && $4 != "config-files" { print $1 }' "$work/after" \
             | xargs apt-cache -c "$work/apt.conf" policy >"$tables" || return 1
@@ -14,7 +14,7 @@ list_packages() {
     [ -z "$is_proxmox" ] || running=$(uname -r)
     export work # for awk's own call of apt-cache
     awk -F '\t' -v OFS='\t' -v native="$native" -v running="$running" -v tables="$tables" \
-        "$system_functions$origin_functions$apt_list" "$work/archive-list" "$tables" "$work/held" "$work/query" \
+        "$system_functions$origin_functions$apt_list" "$work/archive-list" "$work/query" "$tables" "$work/held" \
         >"$work/dpkg-list" || return 1
     : >"$work/in-service"
     if grep -q '	l$' "$work/dpkg-list"; then find_leftovers_in_service >"$work/in-service" || return 1; fi
@@ -22,6 +22,13 @@ list_packages() {
         "$work/in-service" "$work/dpkg-list" || return 1
     [ ! -s "$work/own-changelogs" ] || read_own_changelogs || return 1
     [ ! -s "$work/changelogs" ] || read_changelogs
+}
+
+# Somebody else may have installed a package meanwhile.
+has_all_versions() {
+    [ -s "$work/version-list" ] && awk -F '\t' '
+        FILENAME == ARGV[1] { known[$1, $2] = 1; next }
+        $4 != "not-installed" && $4 != "config-files" && !(($1, $3) in known) { exit 1 }' "$work/version-list" "$work/after"
 }
 
 # Prints the leftovers whose code a service runs. Where its program is one, the libraries go with that and are not named.
@@ -258,9 +265,11 @@ apt_list='
         if (/^[^ ]/) { name = $0; sub(/:$/, "", name); is_newer = 1; next }
         split($0, word, " ")
         if (word[1] == "Candidate:") candidate[name] = word[2] ""
-        else if (/^ \*\*\* /) { offer = word[2]; is_newer = 0; is_shown[name] = 1 }
-        else if (/^     [^ ]/) offer = word[1]
-        else if (sub(/^ +-?[0-9]+ /, "") && / Packages$/) {
+        else if (/^( \*\*\*|    ) [^ ]/) {
+            # The stars may be from before the installation.
+            offer = (word[1] == "***" ? word[2] : word[1]) ""
+            if ((name in place) && offer == version[place[name]]) { is_newer = 0; is_shown[name] = 1 }
+        } else if (sub(/^ +-?[0-9]+ /, "") && / Packages$/) {
             offers[++rows] = name "\t" offer "\t" is_newer "\t" $0
             if (name ~ /^(base-files|dpkg|libc6)$/) has_base[address_of($0)] = 1
         }

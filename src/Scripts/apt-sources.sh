@@ -34,9 +34,29 @@ all_lists_are_fetched() {
         return 0
     fi
     logged end apt-get -q -c "$work/apt.conf" -o APT::Update::Error-Mode=any -o Acquire::AllowReleaseInfoChange::Suite=true \
-        -o "DPkg::Lock::Timeout=$lock_timeout" update || return
+        -o "DPkg::Lock::Timeout=$lock_timeout" -o pkgCacheFile::Generate=false update
+    refreshed=$?
+    forget_old_cache
+    [ "$refreshed" -eq 0 ] || return "$refreshed"
     grep '^W: \(Failed to fetch\|Some index files failed\|The repository .*\( signed\|have a Release file\)\)' "$work/log" >"$work/complaints" || return 0
     ! grep -qv '^W: The repository ' "$work/complaints"
+}
+
+# "apt-get update" would make its cache anew each time, which is half of a check. That is left to the next command, which does it when a
+# file has another size or time. That may miss a new list, so the cache is removed when one has come.
+forget_old_cache() {
+    # shellcheck disable=SC2016 # awk's fields, not the shell's
+    awk -F '"' '
+        function below(parent, path) { return path ~ /^\// ? path : parent "/" path }
+        FILENAME == ARGV[1] { setting[tolower($1)] = $2; next }
+        /^Get:/ && !/ (InRelease|Release|Release[.]gpg)( \[[^]]*\])?$/ { has_new_list = 1 }
+        END {
+            for (i = split("pkgcache srcpkgcache", names, " "); i > 0 && has_new_list; i--) {
+                file = setting["dir::cache::" names[i] " "]
+                if (file != "") print below(below(setting["dir "], setting["dir::cache "]), file)
+            }
+        }' "$work/config" "$work/log" >"$work/caches"
+    while IFS= read -r cache; do [ ! -f "$cache" ] || rm -f -- "$cache"; done <"$work/caches"
 }
 
 # Nothing pending is only known where there is a list that could say otherwise. What is pending is of the installed release.
