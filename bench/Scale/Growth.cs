@@ -12,6 +12,9 @@ internal sealed record Growth(int FirstHosts, int Small, int Large, TimeSpan Win
     private const int MiddleFactor = 3;
     private const double MostRatio = 1.3;
 
+    /// <summary>True to measure the last size alone, which takes half as long.</summary>
+    public bool IsLastAlone { get; init; }
+
     public async Task Measure(Installation installation)
     {
         using var fleet = await WholeFleet.Start(installation, Large, FeedBytes);
@@ -23,14 +26,21 @@ internal sealed record Growth(int FirstHosts, int Small, int Large, TimeSpan Win
         await fleet.Enrol(FirstHosts);
         var warm = await Steady.Measure(installation, FirstHosts, TimeSpan.FromSeconds(1));
 
+        if (IsLastAlone)
+        {
+            await MeasureAt(fleet, Large);
+            return;
+        }
+
         var small = await MeasureAt(fleet, Small);
         await new SizeFigures(fleet, Window).ReadOnce("/api/topology");
+        await new SizeFigures(fleet, Window).PreviewAllOnce();
 
         // Cores that are always busy put a limit on processor time, which flatters the large size. At this one two cores are not.
         var middle = MiddleFactor * Small < Large ? await MeasureAt(fleet, MiddleFactor * Small) : null;
         var large = await MeasureAt(fleet, Large);
         await CountMessages(fleet);
-        await new SizeFigures(fleet, Window).ReadOnce("/api/vulnerabilities");
+        await new SizeFigures(fleet, Window).PreviewAllOnce();
 
         Figures.Say($"Baselines: {idle.Cpu:F1} % of a core without hosts; {warm.MiB:F0} MiB after the first check of {warm.Hosts} hosts");
         Compare("cpu", cost => cost.Cpu, idle, small, large);

@@ -8,7 +8,8 @@ using NannyOrleans.Tests.Support;
 // Measures what a fleet with every feature on costs the server: docs/development/sizing.md is based on it. PostgreSQL, three silos and
 // two Api processes; agents by the thousand over real connections with real tokens. All of it, those agents included, on the same cores:
 // what is said of a process is its own, but there is nothing to spare beside it.
-// Arguments: the parts (writes, dispatch, fleet; without any, all), --quick, and --hosts=N for another large size than 10,000.
+// Arguments: the parts (writes, dispatch, fleet; without any, all), --quick, --hosts=N for another large size than 10,000, and --last
+// for that size alone.
 const int WriteRounds = 5;
 const string HostsOption = "--hosts=";
 if (args is [ManyAgents.Argument])
@@ -55,7 +56,7 @@ if (Is("fleet"))
     await using var installation = await Installation.Start(postgres, updateChecks: "daily");
     try
     {
-        await growth.Measure(installation);
+        await (growth with { IsLastAlone = args.Contains("--last") }).Measure(installation);
         await Sizes(installation);
     }
     catch (Exception)

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json;
 
 namespace NannyOrleans.Bench.Scale;
@@ -7,7 +9,10 @@ namespace NannyOrleans.Bench.Scale;
 internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
 {
     private const string Summary = "/api/summary";
-    private const int LeastRounds = 5;
+
+    // A p99 of fewer than 100 answers is the slowest one. Of 300, three are slower.
+    private const int Samples = 300;
+    private const int LargeAnswers = 20;
 
     private static readonly TimeSpan LongestWay = TimeSpan.FromMinutes(2);
 
@@ -41,6 +46,14 @@ internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
 
         var updated = await running;
         await Task.WhenAll(Ask(), RaiseAlerts());
+        await AskForLarge(
+            "vulnerabilities",
+            _ => Server.Http.GetAsync("/api/vulnerabilities"),
+            list => list.GetProperty("totals").GetProperty("machines").GetInt32() >= fleet.Machines);
+        await AskForLarge(
+            "preview",
+            number => Preview($"proxmox_cluster=='{Layout.ClusterName(number % (hosts / Layout.HostsPerCluster))}'"),
+            preview => preview.GetProperty("matching").GetProperty("total").GetInt32() is Layout.HostsPerCluster * Layout.GuestsPerHost);
         await stop.CancelAsync();
         await checking;
 
@@ -59,18 +72,51 @@ internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
     }
 
     /// <summary>Reads an answer that is too large to ask for again and again, and says what it takes.</summary>
-    public async Task ReadOnce(string path)
+    public Task ReadOnce(string path) => Once(path, () => Server.Http.GetAsync(path));
+
+    /// <summary>The same for the preview of a schedule that has a machine on every host.</summary>
+    public Task PreviewAllOnce() => Once($"the preview of {hosts} machines", () => Preview("tags=='db'"));
+
+    private async Task Once(string what, Func<Task<HttpResponseMessage>> ask)
     {
         var watch = Stopwatch.StartNew();
         try
         {
-            var bytes = (await Server.Http.GetByteArrayAsync(path)).Length;
-            Figures.Say($"  {path} at {hosts} hosts: {bytes / 1e6:F1} MB in {watch.Elapsed.TotalSeconds:F1} s");
+            using var answer = await ask();
+            var bytes = (await answer.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync()).Length;
+            Figures.Say($"  {what} at {hosts} hosts: {bytes / 1e6:F1} MB in {watch.Elapsed.TotalSeconds:F1} s");
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
         {
-            Figures.Say($"  {path} at {hosts} hosts FAILED after {watch.Elapsed.TotalSeconds:F0} s: {failure.Message}");
+            Figures.Say($"  {what} at {hosts} hosts FAILED after {watch.Elapsed.TotalSeconds:F0} s: {failure.Message}");
         }
+    }
+
+    // The schedule names no cluster, so the server has to find its machines.
+    private Task<HttpResponseMessage> Preview(string filter) =>
+        Server.Http.PostAsJsonAsync("/api/previews/schedule", new { action = "patch-guests", filter, when = "0 2 * * 0" });
+
+    private async Task AskForLarge(string name, Func<int, Task<HttpResponseMessage>> ask, Func<JsonElement, bool> isRight)
+    {
+        var times = new Times();
+        var bytes = 0;
+        for (var number = 0; number < LargeAnswers; number++)
+        {
+            await Task.Delay(window / 100); // as people do; what has changed meanwhile is paid for
+            var began = Stopwatch.GetTimestamp();
+            using var answer = await ask(number);
+            times.Add(Stopwatch.GetElapsedTime(began));
+            var body = await answer.Content.ReadAsByteArrayAsync();
+            bytes = body.Length;
+            if (!answer.IsSuccessStatusCode || !isRight(JsonElement.Parse(body)))
+            {
+                throw new InvalidOperationException($"Wrong {name}: {Encoding.UTF8.GetString(body, 0, Math.Min(bytes, 1000))}");
+            }
+        }
+
+        Figures.Say($"  {name}, {bytes / 1e6:F1} MB: median {times.At(50):F0} ms, slowest {times.At(100):F0} ms of {times.Count}");
+        Figures.AtMost(Name($"{name}-median"), times.At(50), "ms", 1000);
+        Figures.AtMost(Name($"{name}-slowest"), times.At(100), "ms", 1000);
     }
 
     // One person, who asks for the next answer as soon as one has come.
@@ -79,7 +125,7 @@ internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
         var times = Paths.ToDictionary(path => path, _ => new Times());
         var failed = 0;
         var watch = Stopwatch.StartNew();
-        for (var round = 0; round < LeastRounds || watch.Elapsed < window / 2; round++)
+        for (var round = 0; round < Samples && watch.Elapsed < 3 * window; round++)
         {
             foreach (var path in Paths)
             {
@@ -95,6 +141,7 @@ internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
             Figures.Say($"  {Uri.UnescapeDataString(path)}: p50 {taken.At(50):F0} ms, p99 {taken.At(99):F0} ms of {taken.Count}");
         }
 
+        Figures.AtLeast(Name("samples"), times[Summary].Count, "requests", Samples);
         Figures.Exactly(Name("requests-failed"), failed, "requests", 0);
         Figures.AtMost(Name("summary-p99"), times[Summary].At(99), "ms", 300);
         Figures.AtMost(Name("slowest-list-p99"), Paths.Except([Summary]).Max(path => times[path].At(99)), "ms", 300);
@@ -104,7 +151,7 @@ internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
     private async Task RaiseAlerts()
     {
         var raised = new Dictionary<string, long>();
-        var count = (int)window.TotalSeconds;
+        var count = Math.Min(Samples, hosts);
         for (var number = 0; number < count; number++)
         {
             var pool = new DegradedPool(number * hosts / count, Webhook.PoolName(hosts + number));
@@ -127,7 +174,7 @@ internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
 
         Figures.Say($"  an alert's way to its webhook: p50 {ways.At(50) / 1000:F0} s, p99 {ways.At(99) / 1000:F0} s of {count}");
         Figures.Exactly(Name("alerts-delivered"), raised.Keys.Count(pool => fleet.Webhook.HeardOf(pool) is not null), "alerts", count);
-        Figures.AtMost(Name("alert-way-p99"), ways.At(99) / 1000, "s", 60);
+        Figures.AtMost(Name("alert-way-p99"), ways.At(99) / 1000, "s", 30);
     }
 
     private async Task<double> Total(string filter)
