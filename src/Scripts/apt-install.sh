@@ -325,7 +325,8 @@ next_kernel() {
         kind=$(echo "$running" | sed 's/^[^-]*-\([0-9][^-]*-\)\{0,1\}//')
         next=$(set +f; printf '%s\n' /boot/vmlinuz-* \
             | sed -n "s|^/boot/vmlinuz-\([0-9][^-]*\(-[0-9][^-]*\)\{0,1\}\)-$kind\$|\1|p" | sort -V | tail -n 1)
-        next=${next:+$next-$kind}
+        # A restart that brings an older one is not wanted.
+        [ -z "$next" ] || next=$(printf '%s\n' "$next" "${running%-"$kind"}" | sort -V | tail -n 1)-$kind
     fi
     [ "$next" != "$running" ] || case $(uname -v) in
         *' Debian '*) next=$(awk -F '\t' -v name="linux-image-$running" -v kernel="$running" -v build="$(uname -v) " '
@@ -339,7 +340,9 @@ next_kernel() {
 # kernel writes no reboot-required). Packages of the daemons it stays with a restart are named as services.
 host_restart_wanted() {
     find_pinned_kernel
-    if [ -z "$next" ]; then
+    if [ -n "$next" ]; then
+        [ -e "/boot/vmlinuz-$next" ] || next=
+    else
         for kernel in $(set +f; cd /boot && ls -d vmlinuz-*-pve 2>/dev/null); do
             kernel=${kernel#vmlinuz-}
             if [ -z "$next" ] || dpkg --compare-versions "${kernel%-pve}" gt "${next%-pve}"; then next=$kernel; fi

@@ -131,7 +131,7 @@ find_services() {
 }
 
 # Writes stale and old. A process is old when it runs code from a deleted file, unless a program has made that file for itself.
-# NFS and FUSE keep such a file under another name. The agent's MappedFiles has the same rules.
+# NFS and FUSE keep such a file under another name. The agent's MappedFiles has the same rules, and ScriptRuleTests compares them.
 find_old_processes() {
     notes=$work/services
     : >"$work/stale"
@@ -216,7 +216,7 @@ name_process() {
     read_group "$1"
     is_service=1
     case $group/ in
-        */docker/* | */docker-*.scope/* | */libpod[-_]* | */kubepods* | */cri-containerd-* | */crio-*) return 1 ;;
+        */docker/* | */docker-*.scope/* | */libpod[-_]* | */kubepods* | */cri-containerd-* | */crio-* | */nerdctl-*.scope/*) return 1 ;;
         /lxc/* | /lxc.payload* | /lxc.monitor* | /qemu.slice/* | /machine.slice/*) return 1 ;;
         */nannyagent.slice/* | */nannyagent-*.service/*) return 1 ;; # a job, which ends by itself
         *.service/*) name=$group/; name=${name%%.service/*}; name=${name##*/}; name=${name#_}; return 0 ;; # systemd escapes with _

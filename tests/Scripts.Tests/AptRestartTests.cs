@@ -17,19 +17,12 @@ public sealed class AptRestartTests
         }
         """;
 
-    [Theory]
-    [InlineData("6.1.0-9-amd64", "6.1.0-9-amd64", false)]
-    [InlineData("6.1.0-9-amd64", "6.1.0-9-amd64 6.1.0-30-amd64", true)] // by version, not by name
-    [InlineData("6.1.0-30-amd64", "6.1.0-9-amd64 6.1.0-30-amd64 6.1.0-30-amd64.old", false)]
-    [InlineData("6.8.0-47-generic", "6.8.0-47-generic 6.8.0-48-generic", true)]
-    [InlineData("6.12.41+deb13-cloud-amd64", "6.12.41+deb13-cloud-amd64 6.12.48+deb13-amd64", false)] // of another kind
-    [InlineData("6.12.74+deb13+1-amd64", "6.12.74+deb13+1-amd64 6.12.74+deb13-amd64 6.12.80+deb13-rt-amd64", false)]
-    [InlineData("6.1.0-9-amd64", "", null)] // started from outside, with a kernel that nobody here knows
-    public async Task A_machine_wants_a_restart_for_a_newer_kernel(string running, string installed, bool? wanted)
+    [Fact] // ScriptRuleTests of the agent has the cases.
+    public async Task A_machine_wants_a_restart_for_a_newer_kernel()
     {
-        await using var machine = await Running(running, installed);
+        await using var machine = await Running("6.1.0-9-amd64", "6.1.0-9-amd64 6.1.0-30-amd64");
 
-        Assert.Equal(wanted, (await machine.Patch("--dry-run")).Succeeded().RebootRequired);
+        Assert.True((await machine.Patch("--dry-run")).Succeeded().RebootRequired);
     }
 
     [Theory]
@@ -42,17 +35,6 @@ public sealed class AptRestartTests
         machine.Write("/boot/grub/grub.cfg", Menu.Replace("set default=\"0\"", choice, StringComparison.Ordinal));
 
         Assert.Equal(wanted, (await machine.Patch("--dry-run")).Succeeded().RebootRequired);
-    }
-
-    [Fact] // As on a Backup Server.
-    public async Task A_machine_starts_its_pinned_kernel()
-    {
-        await using var machine = await Running("6.8.12-9-pve", "6.8.12-9-pve 6.8.12-13-pve");
-        machine.Write("/etc/kernel/proxmox-boot-pin", "6.8.12-9-pve\n");
-        Assert.False((await machine.Patch("--dry-run")).Succeeded().RebootRequired);
-
-        machine.Write("/etc/kernel/next-boot-pin", "6.8.12-13-pve");
-        Assert.True((await machine.Patch("--dry-run")).Succeeded().RebootRequired);
     }
 
     [Fact]

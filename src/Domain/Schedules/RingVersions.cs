@@ -111,8 +111,8 @@ public sealed class RingVersions(IEnumerable<PackageVersion> tested)
         return InFull(image);
     }
 
-    // nginx, library/nginx:latest and docker.io/nginx are one image.
-    private static string InFull(string image)
+    /// <summary>Gives an image's name with registry and tag: nginx, library/nginx:latest and docker.io/nginx are one image.</summary>
+    public static string InFull(string image)
     {
         var parts = image.Split('/').ToList();
         var hasRegistry = parts.Count > 1 && (parts[0].Contains('.') || parts[0].Contains(':') || parts[0] is "localhost");

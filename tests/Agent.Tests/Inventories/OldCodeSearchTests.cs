@@ -37,31 +37,37 @@ public sealed class OldCodeSearchTests : IDisposable
 
     private static (string, string) Names(OldCode? old) => (string.Join(' ', old!.Services), string.Join(' ', old.Others));
 
+    /// <summary><see cref="ScriptRuleTests"/> has the script answer these too.</summary>
+    public static TheoryData<string, int, string, bool> Mappings => new()
+    {
+        { "r-xp", 7, "/usr/lib/libssl.so.3 (deleted)", true },
+        { "r-xp", 7, "/opt/my app/lib.so (deleted)", true },
+        { "rwxp", 70, "/home/app/addon.node (deleted)", true },
+        { "r-xp", 7, "/usr/lib/libssl.so.3;65a1b2c3 (deleted)", true },
+        { "r-xp", 7, "/usr/lib/.nfs000000000000002a00000001", true },
+        { "r-xp", 7, "/usr/lib/libssl.so.3", false },
+        { "r--p", 7, "/usr/lib/locale/locale-archive (deleted)", false },
+        { "r-xp", 0, "/usr/lib/none (deleted)", false },
+        { "r-xp", 0, "[vdso]", false },
+        { "r-xs", 7, "/memfd:doublemapper (deleted)", false },
+        { "rwxs", 7, "/SYSV00000000 (deleted)", false },
+        { "rwxs", 7, "/dev/zero (deleted)", false },
+        { "rwxs", 7, "/[aio] (deleted)", false },
+        { "r-xp", 7, "/tmp/libnetty.so (deleted)", false },
+        { "r-xp", 7, "/var/tmp/ffi0a1b2c (deleted)", false },
+        { "r-xp", 7, "/opt/tomcat/temp/libsqlitejdbc.so (deleted)", false },
+        { "r-xp", 7, "/var/lib/app/tmp/1/librocksdb.so (deleted)", false },
+        { "r-xp", 7, "/home/app/.cache/made.so (deleted)", false },
+        { "r-xp", 7, "/var/cache/app/made.so (deleted)", false },
+        { "r-xp", 7, "/usr/lib/template/tmp.so (deleted)", true },
+        { "r-xp", 7, "/run/user/1000/x (deleted)", false },
+        { "r-xs", 7, "/home/app/orcexec.a1B2c3 (deleted)", false },
+        { "r-xs", 7, "/home/app/#4711 (deleted)", false },
+        { "r-xp", 7, "/var/lib/app/jna123.tmp (deleted)", false },
+    };
+
     [Theory]
-    [InlineData("r-xp", 7, "/usr/lib/libssl.so.3 (deleted)", true)]
-    [InlineData("r-xp", 7, "/opt/my app/lib.so (deleted)", true)]
-    [InlineData("rwxp", 70, "/home/app/addon.node (deleted)", true)]
-    [InlineData("r-xp", 7, "/usr/lib/libssl.so.3;65a1b2c3 (deleted)", true)]
-    [InlineData("r-xp", 7, "/usr/lib/.nfs000000000000002a00000001", true)]
-    [InlineData("r-xp", 7, "/usr/lib/libssl.so.3", false)]
-    [InlineData("r--p", 7, "/usr/lib/locale/locale-archive (deleted)", false)]
-    [InlineData("r-xp", 0, "/usr/lib/none (deleted)", false)]
-    [InlineData("r-xp", 0, "[vdso]", false)]
-    [InlineData("r-xs", 7, "/memfd:doublemapper (deleted)", false)]
-    [InlineData("rwxs", 7, "/SYSV00000000 (deleted)", false)]
-    [InlineData("rwxs", 7, "/dev/zero (deleted)", false)]
-    [InlineData("rwxs", 7, "/[aio] (deleted)", false)]
-    [InlineData("r-xp", 7, "/tmp/libnetty.so (deleted)", false)]
-    [InlineData("r-xp", 7, "/var/tmp/ffi0a1b2c (deleted)", false)]
-    [InlineData("r-xp", 7, "/opt/tomcat/temp/libsqlitejdbc.so (deleted)", false)]
-    [InlineData("r-xp", 7, "/var/lib/app/tmp/1/librocksdb.so (deleted)", false)]
-    [InlineData("r-xp", 7, "/home/app/.cache/made.so (deleted)", false)]
-    [InlineData("r-xp", 7, "/var/cache/app/made.so (deleted)", false)]
-    [InlineData("r-xp", 7, "/usr/lib/template/tmp.so (deleted)", true)]
-    [InlineData("r-xp", 7, "/run/user/1000/x (deleted)", false)]
-    [InlineData("r-xs", 7, "/home/app/orcexec.a1B2c3 (deleted)", false)]
-    [InlineData("r-xs", 7, "/home/app/#4711 (deleted)", false)]
-    [InlineData("r-xp", 7, "/var/lib/app/jna123.tmp (deleted)", false)]
+    [MemberData(nameof(Mappings))]
     public async Task Only_code_from_a_file_that_an_update_can_have_replaced_is_old(string rights, int inode, string path, bool isOld)
     {
         processes.Add("/lxc/101/ns/system.slice/web.service", "web", $"7f00-7f10 {rights} 00000000 fc:01 {inode}      {path}");
@@ -87,27 +93,34 @@ public sealed class OldCodeSearchTests : IDisposable
         Assert.Equal(("db", ""), Names((await Look()).OldCode));
     }
 
+    /// <summary><see cref="ScriptRuleTests"/> has the script answer these too.</summary>
+    public static TheoryData<string, string, string, string> Groups => new()
+    {
+        { "/system.slice/nginx.service", "nginx", "nginx", "" },
+        { "/system.slice/system-postgresql.slice/postgresql@17-main.service", "postgres", "postgresql@17-main", "" },
+        { "/system.slice/systemd-udevd.service/udev", "systemd-udevd", "systemd-udevd", "" },
+        { "/system.slice/docker.service", "dockerd", "docker", "" },
+        { "/system.slice/docker-registry.service", "registry", "docker-registry", "" },
+        { "/init.scope", "systemd", "systemd", "" },
+        { "/init.scope", "bash", "", "bash" },
+        { "/openrc.sshd", "sshd", "sshd", "" },
+        { "/user.slice/user-0.slice/session-4.scope", "tmux: server", "", "tmux: server" },
+        { "/user.slice/user-0.slice/user@0.service/init.scope", "systemd", "", "systemd" },
+        { "/user.slice/user-0.slice/user@0.service/app.slice/sync.service", "syncthing", "", "syncthing" },
+        { $"/system.slice/docker-{Hex}.scope", "redis", "", "" },
+        { $"/docker/{Hex}/system.slice/cron.service", "cron", "", "" },
+        { $"/system.slice/app.service/libpod-payload-{Hex}", "redis", "", "" },
+        { "/kubepods.slice/kubepods-burstable.slice/x.scope", "redis", "", "" },
+        { $"/system.slice/nerdctl-{Hex}.scope", "redis", "", "" },
+        { "/lxc.payload.inner/system.slice/cron.service", "cron", "", "" },
+        { "/machine.slice/systemd-nspawn@inner.service/payload", "cron", "", "" },
+        { "/lxc/777/ns/system.slice/cron.service", "cron", "", "" },
+        { "/nannyagent.slice/job.service", "apt-get", "", "" },
+    };
+
     [Theory]
-    [InlineData("/system.slice/nginx.service", "nginx", "nginx", "")]
-    [InlineData("/system.slice/system-postgresql.slice/postgresql@17-main.service", "postgres", "postgresql@17-main", "")]
-    [InlineData("/system.slice/systemd-udevd.service/udev", "systemd-udevd", "systemd-udevd", "")]
-    [InlineData("/system.slice/docker.service", "dockerd", "docker", "")]
-    [InlineData("/system.slice/docker-registry.service", "registry", "docker-registry", "")]
-    [InlineData("/init.scope", "systemd", "systemd", "")]
-    [InlineData("/init.scope", "bash", "", "bash")]
-    [InlineData("/openrc.sshd", "sshd", "sshd", "")]
-    [InlineData("/user.slice/user-0.slice/session-4.scope", "tmux: server", "", "tmux: server")]
-    [InlineData("/user.slice/user-0.slice/user@0.service/init.scope", "systemd", "", "systemd")]
-    [InlineData("/user.slice/user-0.slice/user@0.service/app.slice/sync.service", "syncthing", "", "syncthing")]
+    [MemberData(nameof(Groups))]
     [InlineData("/", "a) S (\u001b[2J\n", "", "a) S (\uFFFD[2J ")]
-    [InlineData($"/system.slice/docker-{Hex}.scope", "redis", "", "")]
-    [InlineData($"/docker/{Hex}/system.slice/cron.service", "cron", "", "")]
-    [InlineData($"/system.slice/app.service/libpod-payload-{Hex}", "redis", "", "")]
-    [InlineData("/kubepods.slice/kubepods-burstable.slice/x.scope", "redis", "", "")]
-    [InlineData("/lxc.payload.inner/system.slice/cron.service", "cron", "", "")]
-    [InlineData("/machine.slice/systemd-nspawn@inner.service/payload", "cron", "", "")]
-    [InlineData("/lxc/777/ns/system.slice/cron.service", "cron", "", "")]
-    [InlineData("/nannyagent.slice/job.service", "apt-get", "", "")]
     public async Task A_process_is_named_by_its_service_anywhere(string group, string name, string services, string others)
     {
         processes.Add($"/lxc/101/ns{group}", name, Old);

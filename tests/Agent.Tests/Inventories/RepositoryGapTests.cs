@@ -17,20 +17,26 @@ public sealed class RepositoryGapTests : IDisposable
 
     public void Dispose() => host.Dispose();
 
+    /// <summary><see cref="ScriptRuleTests"/> has the script answer these too.</summary>
+    public static TheoryData<string, string, string?> Repositories => new()
+    {
+        { $"{Free} bookworm pve-no-subscription", "notfound", null },
+        { $"{Paid}{Free} bookworm pve-no-subscription", "notfound", null },
+        { $"{Free} bullseye pve-no-subscription\n{Free} bookworm pvetest", "notfound", null },
+        { "deb http://mirror.example.org/debian/pve approved main", "notfound", null },
+        { Paid, "active", null },
+        { Paid, "notfound", "no-proxmox-repository" },
+        { Paid, "expired", "no-proxmox-repository" },
+        { $"# {Paid}", "active", "no-proxmox-repository" },
+        { $"{Free} bookworm pve-no-subscripton", "notfound", "no-proxmox-repository" },
+        { "deb http://download.proxmox.com/debian/ceph-squid bookworm no-subscription", "notfound", "no-proxmox-repository" },
+        { $"{Free} bullseye pve-no-subscription", "notfound", "wrong-proxmox-release" },
+        { $"{Paid}{Free} trixie pve-no-subscription", "notfound", "wrong-proxmox-release" },
+        { "deb http://mirror.example.org/pve bullseye pve-no-subscription", "notfound", "wrong-proxmox-release" },
+    };
+
     [Theory]
-    [InlineData($"{Free} bookworm pve-no-subscription", "notfound", null)]
-    [InlineData($"{Paid}{Free} bookworm pve-no-subscription", "notfound", null)]
-    [InlineData($"{Free} bullseye pve-no-subscription\n{Free} bookworm pvetest", "notfound", null)]
-    [InlineData("deb http://mirror.example.org/debian/pve approved main", "notfound", null)]
-    [InlineData(Paid, "active", null)]
-    [InlineData(Paid, "notfound", "no-proxmox-repository")]
-    [InlineData(Paid, "expired", "no-proxmox-repository")]
-    [InlineData($"# {Paid}", "active", "no-proxmox-repository")]
-    [InlineData($"{Free} bookworm pve-no-subscripton", "notfound", "no-proxmox-repository")]
-    [InlineData("deb http://download.proxmox.com/debian/ceph-squid bookworm no-subscription", "notfound", "no-proxmox-repository")]
-    [InlineData($"{Free} bullseye pve-no-subscription", "notfound", "wrong-proxmox-release")]
-    [InlineData($"{Paid}{Free} trixie pve-no-subscription", "notfound", "wrong-proxmox-release")]
-    [InlineData("deb http://mirror.example.org/pve bullseye pve-no-subscription", "notfound", "wrong-proxmox-release")]
+    [MemberData(nameof(Repositories))]
     public void A_repository_must_answer_and_be_of_the_installed_release(string sources, string subscription, string? code)
     {
         File.Delete(host.Host.At("/etc/apt/sources.list.d/proxmox.sources"));
@@ -39,16 +45,22 @@ public sealed class RepositoryGapTests : IDisposable
         Assert.Equal(code, new PackageRepositories(host.Host).Gaps(subscription)?.Single().Code);
     }
 
+    /// <summary><see cref="ScriptRuleTests"/> has the script answer these too.</summary>
+    public static TheoryData<string, string, string?> CephRepositories => new()
+    {
+        { "ceph-common", "", null },
+        { "ceph-osd", "", "no-proxmox-repository" },
+        { "ceph-osd", "http://ceph1.example.org/debian bookworm main", "no-proxmox-repository" },
+        { "ceph-mon", "https://enterprise.proxmox.com/debian/ceph-reef bookworm enterprise", "no-proxmox-repository" },
+        { "ceph-mds", "http://download.proxmox.com/debian/ceph-reef bullseye no-subscription", "wrong-proxmox-release" },
+        { "ceph-osd", "http://download.proxmox.com/debian/ceph-quincy bookworm no-subscription", "wrong-proxmox-release" },
+        { "ceph-osd", "http://download.proxmox.com/debian/ceph-reef bookworm no-subscription", null },
+        { "ceph-osd", "https://download.ceph.com/debian-reef bookworm main", null },
+        { "ceph-osd", "file:///mnt/mirror/storage bookworm enterprise", null },
+    };
+
     [Theory]
-    [InlineData("ceph-common", "", null)]
-    [InlineData("ceph-osd", "", "no-proxmox-repository")]
-    [InlineData("ceph-osd", "http://ceph1.example.org/debian bookworm main", "no-proxmox-repository")]
-    [InlineData("ceph-mon", "https://enterprise.proxmox.com/debian/ceph-reef bookworm enterprise", "no-proxmox-repository")]
-    [InlineData("ceph-mds", "http://download.proxmox.com/debian/ceph-reef bullseye no-subscription", "wrong-proxmox-release")]
-    [InlineData("ceph-osd", "http://download.proxmox.com/debian/ceph-quincy bookworm no-subscription", "wrong-proxmox-release")]
-    [InlineData("ceph-osd", "http://download.proxmox.com/debian/ceph-reef bookworm no-subscription", null)]
-    [InlineData("ceph-osd", "https://download.ceph.com/debian-reef bookworm main", null)]
-    [InlineData("ceph-osd", "file:///mnt/mirror/storage bookworm enterprise", null)]
+    [MemberData(nameof(CephRepositories))]
     public void Daemons_of_Ceph_need_the_repository_of_their_release(string package, string source, string? code)
     {
         File.Delete(host.Host.At("/etc/apt/sources.list.d/proxmox.sources"));

@@ -25,6 +25,7 @@ public sealed class ProcessFiles(LabHost host)
         host.Write(
             $"proc/{number}/stat",
             string.Create(CultureInfo.InvariantCulture, $"{number} ({name}) S 1 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 {number * 100} 0 0\n"));
+        host.Write($"proc/{number}/comm", $"{name}\n");
         Map(number, mapping);
         if (program is not null)
         {
