@@ -56,6 +56,7 @@ internal sealed class Installation : IAsyncDisposable
             ("Silo__DataDirectory", keys), ("Silo__Postgres", database), ("Silo__Embedded", "false"), ("Logging__LogLevel__Default", "Warning"),
             ("Logging__LogLevel__Microsoft.Hosting.Lifetime", "Information"), ("Silo__UpdateChecks", updateChecks),
             ("Advisories__DebianUrl", ""), ("Advisories__UbuntuUrl", ""), ("Advisories__AlpineUrl", ""), ("Advisories__ExploitedUrl", ""),
+            ("Silo__ProbeSeconds", "3"), // as on any overloaded machine: the cores are full while the fleet grows
         ];
         var silos = new List<Process>();
         for (var number = 0; number < SiloCount; number++)

@@ -6,13 +6,18 @@ using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Metrics;
+using static NannyOrleans.Tests.Simulation.PlayedFeeds;
 
 namespace NannyOrleans.Scenarios.Tests;
 
@@ -124,6 +129,47 @@ public sealed class LargeFleetTests : IAsyncLifetime
             await cluster.RecordMetrics(node, new(fleet.Now, 30) { CpuPercent = cpu, Guests = [state] });
             await fleet.Until(() => cluster.Find(node.Value, []), found => found[0].Node.Metrics?.CpuPercent == cpu, "the sample");
         }
+    }
+
+    [Fact]
+    public async Task The_vulnerabilities_of_the_whole_fleet_follow_each_check_and_each_feed()
+    {
+        await AddEmptyClusters(FleetParts.MostAskedSingly);
+        await fleet.Grains.PutExploited(fleet.Now, "CVE-2099-1");
+        await fleet.Grains.PutFeed(FeedName.Debian, fleet.Now, FeedEntry("bash", "CVE-2099-1", "2"), FeedEntry("bash", "CVE-2099-2", null));
+        await Check(("c", "1"), ("d", "1"));
+        await Expect(lackFix: 2, withoutFix: 2);
+
+        await Check(("d", "2"));
+        await Expect(lackFix: 1, withoutFix: 2);
+
+        await fleet.Grains.PutFeed(FeedName.Debian, fleet.Now, FeedEntry("bash", "CVE-2099-1", "3"), FeedEntry("bash", "CVE-2099-2", "1"));
+        await Expect(lackFix: 2, withoutFix: 0);
+
+        async Task Check(params (string Machine, string Version)[] installed)
+        {
+            foreach (var (machine, version) in installed)
+            {
+                var bash = new InstalledPackage("bash", version, "bash", version, PackageOrigin.Distribution);
+                var text = PackageListText.Write(new("", new(PlatformFamily.Debian, "debian", "12", "bookworm", false), [bash], []));
+                fleet.OldCode.Findings[machine] = Json(new { installed = new { id = PackageListText.IdOf(text), text } });
+            }
+
+            await fleet.Batch(PatchMode.DryRun);
+        }
+
+        async Task Expect(int lackFix, int withoutFix)
+        {
+            var found = await fleet.Until(
+                async () => await Merge(await fleet.Grains.SumHoles(Sight.All)),
+                all => all.Fixes.Where(fix => fix.State is FindingState.Fixable).Sum(fix => fix.Machines.Count) == lackFix,
+                $"{lackFix} machines that lack the fix");
+            Assert.Equal(withoutFix, found.Unfixed.Sum(source => source.Machines));
+            Assert.Equal(Json(await Merge(await fleet.Grains.SumHoles(await fleet.Grains.SeenClusters(Sight.All)))), Json(found));
+        }
+
+        async Task<FleetFindings> Merge(ClusterHoles[] parts) =>
+            FindingMerging.Of(await fleet.Grains.GetGrain<IAdvisoriesGrain>(0).Book(), parts, HeldFixes.None, fleet.Now);
     }
 
     [Fact]

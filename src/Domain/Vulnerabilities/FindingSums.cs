@@ -3,22 +3,27 @@ namespace NannyOrleans.Domain.Vulnerabilities;
 /// <summary>Puts the vulnerabilities of many machines together.</summary>
 public static class FindingSums
 {
-    /// <summary>Sums the machines of a cluster.</summary>
+    private static readonly EqualityComparer<MachineFindings> SameSets = EqualityComparer<MachineFindings>.Create(
+        (one, other) => SystemOf(one!) == SystemOf(other!) && one!.Sets.SequenceEqual(other!.Sets), findings => findings.HashOfSets);
+
+    /// <summary>Sums some machines.</summary>
     public static ClusterHoles Of(IReadOnlyList<(MachineName Name, MachineFindings Holes)> machines)
     {
-        var having = machines
-            .SelectMany(machine => machine.Holes.Sets, (machine, set) => (machine.Name, machine.Holes, Set: set))
-            .GroupBy(found => (Release: found.Holes.Cover!.Name, found.Holes.Code!.Current.System.Family, found.Set), found => found.Name)
+        // A machine has some hundred sets, and many machines have the same ones.
+        var kinds = machines.Where(machine => machine.Holes.Sets.Count > 0)
+            .GroupBy(machine => machine.Holes, machine => machine.Name, SameSets);
+        var having = kinds.SelectMany(kind => kind.Key.Sets, (kind, set) => (Kind: kind, System: SystemOf(kind.Key), Set: set))
+            .GroupBy(found => (found.System.Release, found.System.Family, found.Set), found => found.Kind)
             .ToArray();
-        var groups = having.Where(alike => alike.Key.Set.Notable is not [])
-            .Select(alike => new FindingGroup(alike.Key.Release, alike.Key.Family, alike.Key.Set.Notable, [.. alike]));
+        var groups = having.Where(alike => alike.Key.Set.Notable is not []).Select(alike =>
+            new FindingGroup(alike.Key.Release, alike.Key.Family, alike.Key.Set.Notable, [.. alike.SelectMany(kind => kind)]));
         var unfixed = having.Where(alike => alike.Key.Set.Holes.Length > alike.Key.Set.Notable.Length)
             .GroupBy(alike => (alike.Key.Release, alike.Key.Set.Holes[0].Source))
             .Select(source => new UnfixedSource(
                 source.Key.Release,
                 source.Key.Source,
                 Union(source.Select(alike => alike.Key.Set.QuietNumbers)),
-                source.SelectMany(alike => alike).DistinctBy(machine => machine.AgentId).Count()));
+                source.SelectMany(alike => alike).Distinct().Sum(kind => kind.Count())));
         var unknown = machines.Where(machine => machine.Holes.Doubt is not null)
             .Select(machine => new UnknownMachine(machine.Name, machine.Holes.Doubt!.Reason));
         var unmaintained = machines.SelectMany(
@@ -71,6 +76,9 @@ public static class FindingSums
             NotCovered = withoutFix ? [.. findings.Uncovered.Select(package => package.Name)] : [],
             Family = findings.Code?.Current.System.Family ?? Guests.PlatformFamily.Unknown,
         };
+
+    private static (string Release, Guests.PlatformFamily Family) SystemOf(MachineFindings findings) =>
+        (findings.Cover!.Name, findings.Code!.Current.System.Family);
 
     // Most machines share their lists, so most unions are one of them.
     private static IReadOnlyList<string> Union(IEnumerable<IReadOnlyList<string>> lists)

@@ -26,6 +26,7 @@ public sealed class MachineFindings
         DoubtOfPackages = doubt;
         Doubt = doubt ?? cover?.DoubtOfExploited;
         Sets = sets;
+        HashOfSets = sets.Aggregate(0, HashCode.Combine);
         LooseKernel = looseKernel;
         Uncovered = [.. FindUncovered()];
         Counts = Count() with { Unmaintained = unmaintained is [] ? null : unmaintained };
@@ -54,6 +55,8 @@ public sealed class MachineFindings
     internal FeedCoverage? Cover { get; }
 
     internal IReadOnlyList<FindingSet> Sets { get; }
+
+    internal int HashOfSets { get; }
 
     /// <summary>The packages that no feed speaks for. Of kernels only the one that runs is among them.</summary>
     internal IReadOnlyList<InstalledPackage> Uncovered { get; }

@@ -101,12 +101,12 @@ internal sealed partial class ClusterGrain
         return [.. new ViewFindings(Hour, index.UpdatesStandFor).All(Id, Shown().Views, ids)];
     }
 
-    private async Task<(MachineName Name, MachineFindings Holes)[]> Matched(IReadOnlyList<MachineLink> links, IReadOnlyList<string>? ids)
-    {
-        var all = await Code(links, ids);
-        var hour = Hour;
-        return [.. all.Select(machine => (machine.Name, shown.Holes.Of(machine.Code, hour)))];
-    }
+    private async Task<(MachineName Name, MachineFindings Holes)[]> Matched(IReadOnlyList<MachineLink> links, IReadOnlyList<string>? ids) =>
+        Match(await Code(links, ids), Hour);
+
+    private (MachineName Name, MachineFindings Holes)[] Match(
+        IEnumerable<(MachineName Name, RunningSoftware Code)> all, DateTimeOffset hour) =>
+        [.. all.Select(machine => (machine.Name, shown.Holes.Of(machine.Code, hour)))];
 
     /// <summary>
     /// Brings the views' findings up to date. What takes long goes on, and is shown as unknown until then. It never throws.

@@ -27,13 +27,15 @@ internal sealed partial class ClusterGrain
     {
         var now = clock.GetUtcNow();
         var (view, rows) = shown.Whole(Id, index, machines, now);
-        if (IsAllRead && !isLeaving)
-        {
-            shownClusters.Add(new(view, rows, machines, Freshness.HourOf(now)));
-        }
-        else
+        var hour = Freshness.HourOf(now);
+        if (!IsAllRead || isLeaving)
         {
             shownClusters.Remove(Id);
+        }
+        else if (shownClusters.Standing(Id, machines, hour) is null)
+        {
+            var code = new ViewFindings(hour, index.UpdatesStandFor).All(Id, view.Nodes, ids: null);
+            shownClusters.Add(new(view, rows, machines, hour) { Findings = Match(code, hour) });
         }
 
         return view;

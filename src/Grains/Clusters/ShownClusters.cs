@@ -21,20 +21,17 @@ public sealed class ShownClusters
     internal ShownCluster? Find(ClusterId cluster, IReadOnlyList<MachineLink> links, DateTimeOffset hour)
     {
         IsRead = true;
-        return all.TryGetValue(cluster, out var shown) && shown.IsFor(links, hour) ? shown : null;
+        return Standing(cluster, links, hour);
     }
+
+    /// <summary>The same for the cluster itself, which is no reader.</summary>
+    internal ShownCluster? Standing(ClusterId cluster, IReadOnlyList<MachineLink> links, DateTimeOffset hour) =>
+        all.TryGetValue(cluster, out var shown) && shown.IsFor(links, hour) ? shown : null;
 
     /// <summary>True when a cluster is on this silo, and has read all its nodes.</summary>
     internal bool Has(ClusterId cluster) => all.ContainsKey(cluster);
 
-    /// <summary>Takes a cluster's entry. One that still stands is kept, with all that was made of it.</summary>
-    internal void Add(ShownCluster shown)
-    {
-        if (!all.TryGetValue(shown.View.Id, out var known) || !known.IsFor(shown.Links, shown.Hour))
-        {
-            all[shown.View.Id] = shown;
-        }
-    }
+    internal void Add(ShownCluster shown) => all[shown.View.Id] = shown;
 
     /// <summary>Takes a cluster's entry away. False when it had none.</summary>
     internal bool Remove(ClusterId cluster) => all.TryRemove(cluster, out _);
@@ -53,13 +50,11 @@ internal sealed class ShownCluster(ClusterView view, IEnumerable<AgentRow> rows,
 
     public IReadOnlyList<MachineLink> Links => links;
 
-    public DateTimeOffset Hour => hour;
-
     /// <summary>Its VMs that have an agent inside.</summary>
     public LinkedVm[] Vms => field ??= [.. LinkedVm.In(view.Id, view.Name, view.Nodes)];
 
-    /// <summary>Its open vulnerabilities; null until they were asked for.</summary>
-    public ClusterHoles? Holes { get; set; }
+    /// <summary>The vulnerabilities of each machine. Null where the cluster had to be asked for its view.</summary>
+    public (MachineName Name, MachineFindings Holes)[]? Findings { get; init; }
 
     private AgentRow[] OwnRows => field ??= [.. rows];
 

@@ -82,12 +82,9 @@ internal sealed partial class FleetLinksGrain
     private void WakeMachinesInChangedVms()
     {
         var links = changedSinceLayout.SelectMany(cluster => Links.Inside(cluster).Links);
-        foreach (var machine in links.Select(link => Links.HomeOf(link.Agent)).OfType<ClusterId>())
-        {
-            GrainFactory.GetGrain<IClusterGrain>(machine.Value).Overview().Ignore();
-        }
-
+        ClusterId[] machines = [.. links.Select(link => Links.HomeOf(link.Agent)).OfType<ClusterId>()];
         changedSinceLayout.Clear();
+        Portions.Ask(machines, machine => GrainFactory.GetGrain<IClusterGrain>(machine.Value).Overview()).Ignore();
     }
 
     private sealed record Division(FleetLayout Layout, IReadOnlyList<ClusterId> Fleet, ILookup<string, PlacedCluster> BySilo)

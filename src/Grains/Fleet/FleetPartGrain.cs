@@ -14,6 +14,9 @@ namespace NannyOrleans.Grains.Fleet;
 [GrainType("fleet-part")]
 internal sealed class FleetPartGrain(ShownClusters shownClusters, TimeProvider clock) : Grain, IFleetPartGrain, IIncomingGrainCallFilter
 {
+    // Where no two machines are alike, summing takes some kilobytes for each.
+    private const int MachinesSummedAtOnce = 10_000;
+
     private PartLayout? layout;
     private VmList? ownVms;
     private (Dictionary<string, VmList> BySilo, ILookup<AgentId, LinkedVm>? ByAgent) allVms = ([], null);
@@ -176,10 +179,12 @@ internal sealed class FleetPartGrain(ShownClusters shownClusters, TimeProvider c
     private async Task<ClusterHoles[]> ReadHoles(ClusterList part)
     {
         var shown = await Read(await ClustersOf(part));
-        await Portions.Ask(
-            shown.Where(cluster => cluster.Holes is null),
-            async cluster => cluster.Holes = await Cluster(cluster.View.Id).SumHoles(cluster.Links));
-        return [.. shown.Select(cluster => cluster.Holes!)];
+        var asked = await Portions.Ask(
+            shown.Where(cluster => cluster.Findings is null), cluster => Cluster(cluster.View.Id).SumHoles(cluster.Links));
+
+        // Beside the grain's other calls: lists need not wait for it.
+        var machines = shown.SelectMany(cluster => cluster.Findings ?? []);
+        return await Task.Run(() => machines.Chunk(MachinesSummedAtOnce).Select(FindingSums.Of).Concat(asked).ToArray());
     }
 
     private IClusterGrain Cluster(ClusterId id) => GrainFactory.GetGrain<IClusterGrain>(id.Value);
