@@ -12,14 +12,16 @@ bench_command() {
     need_sdk
     need_packages lxc mmdebstrap dpkg-dev clang zlib1g-dev
     need_servers postgresql-15 haproxy
-    if [[ " ${projects[*],,} " == *" bench/patch/"* ]]; then need_packages ansible-core; fi
+    if [[ " ${projects[*],,} " == *" bench/patch/"* ]]; then need_packages ansible-core linux-perf; fi
     if [[ " ${projects[*],,} " == *" bench/"@(dashboard|homelab)/* ]]; then need_packages chromium-headless-shell; fi
     if [[ " ${projects[*],,} " == *" bench/schedules/"* ]]; then need_packages libfaketime; fi
     if [[ " ${projects[*],,} " == *" bench/unattended/"* ]]; then need_packages libfaketime curl gpg gpg-agent iproute2; fi
     trap end_compiler EXIT
     # The benchmarks start these as programs; the exploration starts none, and failover those that it builds itself.
     if [[ ${projects[*],,} != bench/@(explore/explore|failover/failover).csproj ]]; then
-        make_bases lab host-9.2
+        local systems=(lab host-9.2)
+        if [[ " ${projects[*],,} " == *" bench/patch/"* ]]; then systems+=(services); fi
+        make_bases "${systems[@]}"
         build_server
         build_lab
         build_agent

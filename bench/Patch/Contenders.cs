@@ -41,8 +41,11 @@ internal sealed class Contenders(LabHost host, string directory, int atOnce)
     public Task Sequential(int[] ids) => Shell.Run($"for id in {Words(ids)}; do pct exec $id -- {Clean} sh -c '{Upgrade}' || exit 1; done", host);
 
     /// <summary>The least there can be: nothing but the work, side by side.</summary>
-    public Task Bare(int[] ids) =>
-        Shell.Run($"printf '%s\\n' {Words(ids)} | xargs -P {atOnce} -I % {Attach} -n % -- {Clean} sh -c '{Upgrade}'", host);
+    public Task Bare(int[] ids) => InEach(ids, Upgrade);
+
+    /// <summary>Runs commands without single quotes in some containers, side by side.</summary>
+    public Task InEach(int[] ids, string commands) =>
+        Shell.Run($"printf '%s\\n' {Words(ids)} | xargs -P {atOnce} -I % {Attach} -n % -- {Clean} sh -c '{commands}'", host);
 
     /// <summary>Ansible as people run it: its module <c>apt</c>, over a connection of its own to each container, facts gathered, all settings Ansible's own.</summary>
     public Task AnsibleApt(int[] ids) => Ansible(

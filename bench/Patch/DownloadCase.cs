@@ -5,9 +5,9 @@ namespace NannyOrleans.Bench.Patch;
 /// <summary>
 /// Large updates over a slow line, with and without a download before the window. Each contender runs once: the line decides its time.
 /// </summary>
-internal sealed class DownloadCase(Guests guests, LargeUpdates updates, Mirror mirror, int[] ids)
+internal sealed class DownloadCase(LabHost host, Guests guests, LargeUpdates updates, Mirror mirror, int[] ids)
 {
-    private const double BitsPerSecond = 50e6;
+    public const double BitsPerSecond = 50e6;
 
     /// <param name="containers">How many are patched.</param>
     /// <param name="megabytes">The size of each container's updates.</param>
@@ -27,7 +27,7 @@ internal sealed class DownloadCase(Guests guests, LargeUpdates updates, Mirror m
 
         Figures.Say($"{containers} containers with {megabytes} MB each, {atOnce} at once, over {BitsPerSecond / 1e6} Mbit/s in all.");
         var others = new Contenders(host, guests.Directory, atOnce);
-        await new DownloadCase(guests, updates, mirror, Guests.Ids(containers)).Measure(ours, others);
+        await new DownloadCase(host, guests, updates, mirror, Guests.Ids(containers)).Measure(ours, others);
     }
 
     private async Task Measure(Ours ours, Contenders others)
@@ -62,7 +62,7 @@ internal sealed class DownloadCase(Guests guests, LargeUpdates updates, Mirror m
     private async Task Reset()
     {
         await guests.Reset(ids.Length, waits: false);
-        await updates.Offer(ids, mirror);
+        await mirror.OfferTo(host, ids);
     }
 
     private async Task<Phase> Time(string name, Func<int[], Task> work)

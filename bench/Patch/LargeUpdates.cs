@@ -15,6 +15,7 @@ internal sealed class LargeUpdates(LabHost host, Guests guests, int megabytes)
         for name in $NAMES; do
             mkdir -p "../$name/DEBIAN" "../$name/usr/share/$name"
             head -c "$BYTES" /dev/urandom >"../$name/usr/share/$name/content"
+            cp /bin/sleep "../$name/usr/share/$name/server"
             printf 'Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: bench\nDescription: bench\n' "$name" "$VERSION" \
                 >"../$name/DEBIAN/control"
             chmod -R u=rwX,go=rX "../$name"
@@ -35,24 +36,6 @@ internal sealed class LargeUpdates(LabHost host, Guests guests, int megabytes)
     public Task Make() => Shell.Run(
         MakeRepository, host, ("REPOSITORY", Repository), ("NAMES", string.Join(' ', Names)), ("VERSION", NewVersion),
         ("BYTES", ContentBytes.ToString(CultureInfo.InvariantCulture)));
-
-    /// <summary>Makes the mirror the only repository of containers that were just started.</summary>
-    public async Task Offer(int[] ids, Mirror mirror)
-    {
-        var sources = $"""
-            rm -f /etc/apt/sources.list.d/*
-            echo "deb [trusted=yes] http://127.0.0.1:{Mirror.Port}/ ./" >/etc/apt/sources.list
-            echo "Acquire::http::Proxy::127.0.0.1 DIRECT;" >/etc/apt/apt.conf.d/99bench
-            """;
-        var pids = new List<int>();
-        foreach (var id in ids)
-        {
-            await Shell.Run($"/usr/bin/lxc-attach -P \"$LXC\" -n {id} -- sh -ec '{sources}'", host);
-            pids.Add(int.Parse(await Shell.Run($"/usr/bin/lxc-info -P \"$LXC\" -n {id} -pH", host), CultureInfo.InvariantCulture));
-        }
-
-        mirror.ListenIn(pids);
-    }
 
     /// <summary>Every package has its new version and its content, by the container's own files.</summary>
     public void MustBeInstalled(int[] ids, string contender)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -26,8 +27,26 @@ internal sealed class Mirror(string directory, double bitsPerSecond) : IDisposab
     /// <summary>The bytes of packages that it has sent so far. The lists are not counted.</summary>
     public long PackageBytes => Interlocked.Read(ref packageBytes);
 
+    /// <summary>Makes it the only repository of containers that were just started.</summary>
+    public async Task OfferTo(LabHost host, int[] ids)
+    {
+        var sources = $"""
+            rm -f /etc/apt/sources.list.d/*
+            echo "deb [trusted=yes] http://127.0.0.1:{Port}/ ./" >/etc/apt/sources.list
+            echo "Acquire::http::Proxy::127.0.0.1 DIRECT;" >/etc/apt/apt.conf.d/99bench
+            """;
+        var pids = new List<int>();
+        foreach (var id in ids)
+        {
+            await Shell.Run($"/usr/bin/lxc-attach -P \"$LXC\" -n {id} -- sh -ec '{sources}'", host);
+            pids.Add(int.Parse(await Shell.Run($"/usr/bin/lxc-info -P \"$LXC\" -n {id} -pH", host), CultureInfo.InvariantCulture));
+        }
+
+        ListenIn(pids);
+    }
+
     /// <summary>Listens in the networks of these processes, and in no earlier one any more.</summary>
-    public void ListenIn(IEnumerable<int> pids)
+    private void ListenIn(IEnumerable<int> pids)
     {
         Dispose();
         foreach (var pid in pids)

@@ -40,6 +40,13 @@ internal sealed class Ours(BenchServer server, LabHost host)
     /// <summary>One batch, from the request to the moment the server has the last result.</summary>
     public Task Patch(int[] ids) => Batch(ids, new { agent_ids = ids.Select(id => known[id]), mode = "apply" });
 
+    /// <summary>The same with a snapshot, the probes, and restarts of services.</summary>
+    public Task PatchProtected(int[] ids) => Batch(
+        ids, new { agent_ids = ids.Select(id => known[id]), mode = "apply", protection = new { method = "snapshot" }, restart_services = true });
+
+    /// <summary>The same for a check.</summary>
+    public Task Check(int[] ids) => Batch(ids, new { agent_ids = ids.Select(id => known[id]), mode = "dry-run" });
+
     /// <summary>The same for the download before a window.</summary>
     public Task Download(int[] ids) => Batch(ids, new { agent_ids = ids.Select(id => known[id]), mode = "dry-run", download = true });
 

@@ -7,7 +7,7 @@ using NannyOrleans.Bench.Patch;
 // How long it takes to patch 10 real containers: by us, with the real server, the native agent and a lab; by a loop of `pct exec`; by
 // Ansible; and by lxc-attach side by side, which is the least there can be. All refresh the lists and upgrade the same four small packages from
 // the container's own repository. Once that is processor time alone, once the configuration of one of them waits three seconds.
-// Then DownloadCase measures large updates over a slow line.
+// Then DownloadCase measures large updates over a slow line, SundayCase a protected window, and CheckCase a daily check.
 if (Environment.GetEnvironmentVariable("PATCH_AGAINST") is { } other)
 {
     await Comparison.Run(other);
@@ -19,19 +19,21 @@ int[] sizes = [.. (Environment.GetEnvironmentVariable("PATCH_CONTAINERS") ?? "10
 var rounds = int.Parse(Environment.GetEnvironmentVariable("PATCH_ROUNDS") ?? "3", CultureInfo.InvariantCulture);
 
 var only = Environment.GetEnvironmentVariable("PATCH_CASE");
-if (only is not (null or "small" or "downloads"))
+(string Name, Func<Task> Run)[] cases =
+[
+    ("small", SmallPackages),
+    ("downloads", () => DownloadCase.Run(Setting("PATCH_DOWNLOAD_CONTAINERS", 20), Setting("PATCH_DOWNLOAD_MB", 30), AtOnce)),
+    ("sunday", new SundayCase(Setting("PATCH_DOWNLOAD_CONTAINERS", 20), Setting("PATCH_DOWNLOAD_MB", 30)).Run),
+    ("check", CheckCase.Run),
+];
+if (only is not null && cases.All(one => one.Name != only))
 {
-    throw new InvalidOperationException("PATCH_CASE is neither small nor downloads.");
+    throw new InvalidOperationException($"PATCH_CASE is none of {string.Join(", ", cases.Select(one => one.Name))}.");
 }
 
-if (only is not "downloads")
+foreach (var (_, run) in cases.Where(one => only is null || one.Name == only))
 {
-    await SmallPackages();
-}
-
-if (only is not "small")
-{
-    await DownloadCase.Run(Setting("PATCH_DOWNLOAD_CONTAINERS", 20), Setting("PATCH_DOWNLOAD_MB", 30), AtOnce);
+    await run();
 }
 
 Figures.Print();
@@ -70,6 +72,7 @@ async Task SmallPackages()
 
     await ours.CountCalls(async () => await Round(contenders[..1], guests, sizes[0], waits: false, []), sizes[0]);
 
+    await BesideBare(server, host, guests, ours, all, sizes[0]);
     foreach (var waits in (bool[])[false, true])
     {
         foreach (var size in sizes)
@@ -88,6 +91,21 @@ async Task SmallPackages()
     }
 
     Figures.Exactly("patch-pve-commands", ours.PveCommandsPerPatch, "per-guest-patch", 1);
+}
+
+static async Task BesideBare(BenchServer server, LabHost host, Guests guests, Ours ours, Contenders all, int size)
+{
+    var ids = Guests.Ids(size);
+    var ratio = await Pairs.Ratio(
+        $"{size} containers", Setting("PATCH_PAIRS", 21), () => guests.Reset(size, waits: false), () => Patch(ours.Patch), () => Patch(all.Bare));
+    Figures.AtMost($"patch-{size}-cpu-ours-over-bare", ratio, "x", 1.1);
+    await ProgramCosts.Compare(server, host, size, () => guests.Reset(size, waits: false), () => ours.Patch(ids), () => all.Bare(ids));
+
+    async Task Patch(Func<int[], Task> way)
+    {
+        await way(ids);
+        guests.MustBePatched(size, "One of a pair");
+    }
 }
 
 // The fewer the longer they take: both cases are to end within 15 minutes.
@@ -122,9 +140,9 @@ static void Report(List<Run> runs, int size, bool waits, Contender[] contenders)
         Figures.Say($"{size} containers, {kind,-7}  {name,-10}  wall {Wall(name),6:F2} s  cpu {Figures.Median(own.Select(run => run.Cpu)),6:F2} s  (medians of {own.Length}; wall {own.Min(run => run.Wall):F2} to {own.Max(run => run.Wall):F2})");
     }
 
-    Figures.AtMost($"patch-{size}-{kind}-ours-over-bare", Wall("ours") / Wall("bare"), "x", 1.15);
     if (waits)
     {
+        Figures.AtMost($"patch-{size}-{kind}-ours-over-bare", Wall("ours") / Wall("bare"), "x", 1.15);
         Figures.AtLeast($"patch-{size}-{kind}-sequential-over-ours", Wall("sequential") / Wall("ours"), "x", 4);
     }
     else

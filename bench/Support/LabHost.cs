@@ -41,6 +41,23 @@ internal sealed class LabHost : IAsyncDisposable
         return host;
     }
 
+    /// <summary>The same with containers that boot with systemd, and can have snapshots.</summary>
+    public static async Task<LabHost> UpWithSystemd(int[] containers)
+    {
+        var host = new LabHost();
+        var plan = Path.Combine(Directory.CreateDirectory(host.directory).FullName, "plan");
+        await File.WriteAllLinesAsync(
+            plan, [$"host 1 {Host} 10.97.0.11", .. containers.Select(vmid => $"guest {vmid} lxc {Host} on ct-{vmid} systemd")]);
+        await host.RunLab("up", "--plan", plan);
+        foreach (var vmid in containers)
+        {
+            await host.RunLab("conf", $"{vmid}", "rootfs", $"local-lvm:vm-{vmid}-disk-0,size=4G");
+        }
+
+        host.CountCalls();
+        return host;
+    }
+
     /// <summary>Registers the agent and starts it.</summary>
     /// <param name="server">Its server.</param>
     /// <param name="discoverySeconds">Its <c>guest_discovery_interval</c>.</param>
