@@ -50,6 +50,9 @@ try
     var idleAnonymous = Figures.Median(samples.Select(sample => sample.Agent.AnonymousMiB));
     var besideAnonymous = Figures.Median(samples.Select(sample => sample.Exporter.AnonymousMiB));
 
+    var filesOfAgent = ResidentFiles(host.AgentPid);
+    var filesOfExporter = ResidentFiles(exporter.Id);
+
     host.Replace("pct", Script);
     await Patch(server, guests, Jobs);
     var worked = Agent(host);
@@ -58,6 +61,8 @@ try
     Figures.Say($"agent: {idle:F1} MiB idle, {worked.RssMiB:F1} MiB after {Jobs} jobs, {worked.PeakMiB:F1} MiB at most");
     Figures.Say($"node-exporter: {beside:F1} MiB");
     Figures.Say($"without pages of files: agent {idleAnonymous:F1} MiB, node-exporter {besideAnonymous:F1} MiB");
+    Figures.Say($"pages of files, in MiB: agent {filesOfAgent}");
+    Figures.Say($"  node-exporter {filesOfExporter}");
     Figures.AtMost("agent-cpu", perHour, "seconds-an-hour", 60);
     Figures.AtMost("agent-idle-over-node-exporter", idle / beside, "x", 1);
     Figures.AtMost("agent-after-jobs-over-idle", worked.RssMiB / idle, "x", 2);
@@ -71,6 +76,28 @@ finally
 Figures.Print();
 
 static ProcessCost Agent(LabHost host) => ProcessCost.Of(host.AgentPid);
+
+// Names the files of which half a MiB or more is in memory.
+static string ResidentFiles(int pid)
+{
+    var kibibytes = new Dictionary<string, int>();
+    var file = "";
+    foreach (var words in File.ReadLines($"/proc/{pid}/smaps").Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)))
+    {
+        if (!words[0].EndsWith(':'))
+        {
+            file = words is [_, _, _, _, _, ['/', ..] path, ..] ? Path.GetFileName(path) : "";
+        }
+        else if (file is not "" && words[0] is "Rss:" or "Anonymous:")
+        {
+            var size = int.Parse(words[1], CultureInfo.InvariantCulture);
+            kibibytes[file] = kibibytes.GetValueOrDefault(file) + (words[0] is "Rss:" ? size : -size);
+        }
+    }
+
+    var large = kibibytes.Where(entry => entry.Value >= 512).OrderByDescending(entry => entry.Value);
+    return string.Join(", ", large.Select(entry => FormattableString.Invariant($"{entry.Key} {entry.Value / 1024.0:F1}")));
+}
 
 static async Task<string[]> Running(BenchServer server)
 {
