@@ -4,11 +4,10 @@ using System.Globalization;
 namespace NannyOrleans.Bench.Patch;
 
 /// <summary>Counts the processor time of each program on the whole machine, with <c>perf</c>.</summary>
-/// <param name="names">The names of processes whose threads name themselves.</param>
-internal sealed class ProgramCosts(IReadOnlyDictionary<int, string> names)
+internal sealed class ProgramCosts
 {
     private const int SamplesPerSecond = 500;
-    private const double LeastShown = 3;
+    private const double LeastShareShown = 0.005;
     private const int Rounds = 3;
 
     private readonly Dictionary<string, int> samples = [];
@@ -17,26 +16,28 @@ internal sealed class ProgramCosts(IReadOnlyDictionary<int, string> names)
     /// <summary>Runs our way and the bare one on some guests, and prints their costs side by side.</summary>
     public static async Task Compare(BenchServer server, LabHost host, int guests, Func<Task> prepare, Func<Task> ours, Func<Task> bare)
     {
-        Dictionary<int, string> names = new()
-        {
-            [server.Pid] = "our server",
-            [host.AgentPid] = "our agent",
-            [Environment.ProcessId] = "the benchmark",
-        };
-        ProgramCosts own = new(names), other = new(names);
+        ProgramCosts own = new(), other = new();
         for (var round = 0; round < Rounds; round++)
         {
             await prepare();
-            await own.Add(host, guests, ours);
+            await own.Add(server, host, guests, ours);
             await prepare();
-            await other.Add(host, guests, bare);
+            await other.Add(server, host, guests, bare);
         }
 
         Say(own, other);
     }
 
-    private async Task Add(LabHost host, int patched, Func<Task> work)
+    /// <summary>Adds what runs during some work on some guests.</summary>
+    public async Task Add(BenchServer server, LabHost host, int patched, Func<Task> work)
     {
+        // Their threads name themselves.
+        Dictionary<int, string> names = new() { [server.Pid] = "our server", [Environment.ProcessId] = "the benchmark" };
+        if (host.HasAgent)
+        {
+            names[host.AgentPid] = "our agent";
+        }
+
         var file = Path.Combine(Path.GetTempPath(), $"nanny-perf-{Guid.NewGuid():N}");
         string[] arguments = ["record", "-q", "-a", "-e", "cpu-clock", "-F", $"{SamplesPerSecond}", "-o", file, "--", "sh", "-c", "echo; cat"];
         using var perf = Process.Start(new ProcessStartInfo("perf", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
@@ -59,10 +60,12 @@ internal sealed class ProgramCosts(IReadOnlyDictionary<int, string> names)
         guests += patched;
     }
 
-    private static void Say(ProgramCosts ours, ProgramCosts bare)
+    /// <summary>Prints two ways side by side.</summary>
+    public static void Say(ProgramCosts ours, ProgramCosts bare)
     {
         var programs = ours.samples.Keys.Union(bare.samples.Keys).OrderByDescending(name => ours.Of(name) - bare.Of(name)).ToArray();
-        var small = programs.Where(name => Math.Max(ours.Of(name), bare.Of(name)) < LeastShown).ToArray();
+        var least = LeastShareShown * programs.Sum(ours.Of);
+        var small = programs.Where(name => Math.Max(ours.Of(name), bare.Of(name)) < least).ToArray();
         Figures.Say($"{"ms of CPU for each guest",-26}{"ours",6}{"bare",6}");
         foreach (var name in programs.Except(small))
         {

@@ -28,14 +28,16 @@ internal sealed class SundayCase(int containers, int megabytes)
     public async Task Run()
     {
         Figures.Say($"{containers} containers with systemd and {megabytes} MB each, over {DownloadCase.BitsPerSecond / 1e6} Mbit/s in all.");
-        var bare = await Window($"the bare loop, {LoopAtOnce} at once", LoopAtOnce, isOurs: false);
-        var ours = await Window($"ours, {LoopAtOnce} at once", LoopAtOnce, isOurs: true);
-        var usual = await Window($"ours, {UsualAtOnce} at once as by default", UsualAtOnce, isOurs: true);
+        ProgramCosts own = new(), other = new();
+        var bare = await Window($"the bare loop, {LoopAtOnce} at once", LoopAtOnce, isOurs: false, other);
+        var ours = await Window($"ours, {LoopAtOnce} at once", LoopAtOnce, isOurs: true, own);
+        var usual = await Window($"ours, {UsualAtOnce} at once as by default", UsualAtOnce, isOurs: true, own);
+        ProgramCosts.Say(own, other);
         Figures.AtMost("patch-sunday-over-bare", ours / bare, "x", 0.25);
         Figures.AtMost("patch-sunday-by-default-over-bare", usual / bare, "x", 0.25);
     }
 
-    private async Task<double> Window(string name, int atOnce, bool isOurs)
+    private async Task<double> Window(string name, int atOnce, bool isOurs, ProgramCosts costs)
     {
         using var server = await BenchServer.Start(("Silo__GuestJobsAtOnce", $"{atOnce}"));
         await using var host = await LabHost.UpWithSystemd(ids);
@@ -58,11 +60,16 @@ internal sealed class SundayCase(int containers, int megabytes)
 
         updates.MustBePending(ids);
         await Shell.Run("sync", host);
-        var (began, busy, sent) = (Stopwatch.GetTimestamp(), MachineCpu.BusySeconds(), mirror.PackageBytes);
-        await (isOurs ? ours.PatchProtected(ids) : others.Bare(ids));
-        var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        var sent = mirror.PackageBytes;
+        var seconds = 0.0;
+        await costs.Add(server, host, containers, async () =>
+        {
+            var began = Stopwatch.GetTimestamp();
+            await (isOurs ? ours.PatchProtected(ids) : others.Bare(ids));
+            seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        });
         var downloaded = mirror.PackageBytes - sent;
-        Figures.Say($"{name,-32}  wall {seconds,6:F2} s  cpu {MachineCpu.BusySeconds() - busy,6:F2} s  {downloaded / 1e6,6:F1} MB from the mirror");
+        Figures.Say($"{name,-32}  wall {seconds,6:F2} s  {downloaded / 1e6,6:F1} MB from the mirror");
         updates.MustBeInstalled(ids, name);
         if (isOurs)
         {

@@ -26,6 +26,9 @@ internal sealed class LabHost : IAsyncDisposable
     /// <summary>Where the calls of Proxmox VE's commands are counted, a line each.</summary>
     public string Calls => Path.Combine(directory, "calls");
 
+    /// <summary>True once its agent was started.</summary>
+    public bool HasAgent => agent is not null;
+
     /// <summary>The agent's process.</summary>
     public int AgentPid => agent!.Pid;
 
