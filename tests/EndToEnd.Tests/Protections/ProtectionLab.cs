@@ -24,7 +24,7 @@ public sealed class ProtectionLab : IAsyncLifetime
     private const int First = 300;
 
     // The containers that the other tests of one lab take. Each is made with the lab and listed in every inventory, used or not.
-    private static readonly int Others = TestSize.Of(usual: 32, whenLong: 95);
+    private static readonly int Others = TestSize.Of(usual: 33, whenLong: 98);
 
     private const string Storages = """
         dir: local
