@@ -31,6 +31,7 @@ internal sealed class HistoryOnPostgres(SharedPostgres postgres) : HistoryTables
     public override async Task Tell(string statement, object? payload = null)
     {
         await using var command = connections!.CreateCommand(statement);
+        command.CommandTimeout = 120; // a test fills a table with one statement, for which the server's own limit is too short
         if (payload is not null)
         {
             command.Parameters.AddWithValue("payload", payload);
