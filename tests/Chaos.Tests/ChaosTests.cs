@@ -7,8 +7,8 @@ using Npgsql;
 namespace NannyOrleans.Chaos.Tests;
 
 /// <summary>
-/// Everything dies at random while patches, campaigns, a schedule, protected updates, rollbacks and deliveries run. Then the server's word
-/// is compared with what the guests, their hosts and the webhook have seen.
+/// Everything dies at random while patches, campaigns, a schedule, protected updates, cancels, rollbacks and deliveries run. Then the
+/// server's word is compared with what the guests, their hosts and the webhook have seen.
 /// </summary>
 [Long]
 public sealed class ChaosTests
@@ -100,7 +100,7 @@ public sealed class ChaosTests
         Task[] people =
         [
             work.Patch(enough.Token), work.Patch(enough.Token), work.Walk(enough.Token), work.Look(enough.Token),
-            protectedWork.Work.Install(enough.Token), protectedWork.Work.RollBack(enough.Token),
+            protectedWork.Work.Install(enough.Token), protectedWork.Work.RollBack(enough.Token), protectedWork.Work.Cancel(enough.Token),
         ];
 
         var killed = new ConcurrentDictionary<string, int>();

@@ -18,6 +18,7 @@ internal sealed class ShopChaos(ControlPlane plane, Shops shops, Webhook webhook
         return good.Count() is 2
             && trace.Updates.Any(update => update.IsBad)
             && work.Answers.ContainsKey("rollbacks 202")
+            && work.Answers.ContainsKey("cancels 202")
             && webhook.Repeats > 0
             && webhook.Delivered.Any(alert => (string?)alert["kind"] is "schedule-ran");
     }
@@ -51,6 +52,8 @@ internal sealed class ShopChaos(ControlPlane plane, Shops shops, Webhook webhook
         score.Some("good-application-updates", "installations", good.Count(install => install.Name is not "shop"));
         score.Some("automatic-rollbacks", "rollbacks", judge.AutomaticRollbacks.Length);
         score.Some("asked-rollbacks", "rollbacks", judge.AskedRollbacks.Length);
+        score.Some("cancels", "installations", judge.Cancels());
+        score.Say($"cancelled after they had changed their guest: {judge.CutOff().Count}");
         score.Some("repeated-messages", "messages", webhook.Repeats);
     }
 

@@ -30,6 +30,9 @@ internal sealed class ShopJudge
     /// <summary>Counts what was really installed for operations of a schedule.</summary>
     public int ScheduledInstalls() => installations.Where(IsScheduled).Sum(operation => InstallsOf(operation).Length);
 
+    /// <summary>Counts the installations that the server was asked to cancel before their end.</summary>
+    public int Cancels() => installations.Count(operation => (bool?)operation["cancel_requested"] is true);
+
     /// <summary>Names the installations that were cancelled after they had changed their guest.</summary>
     public HashSet<string> CutOff() =>
     [

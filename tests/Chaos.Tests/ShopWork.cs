@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace NannyOrleans.Chaos.Tests;
 
-/// <summary>Works on the <see cref="Shops"/>: a schedule runs each minute, and people install, roll back and release holds.</summary>
+/// <summary>Works on the <see cref="Shops"/>: a schedule runs each minute; people install, cancel, roll back, release holds.</summary>
 internal sealed class ShopWork(ControlPlane plane, int seed)
 {
     private const string SchedulePath = "/api/schedules/shops";
@@ -67,6 +67,29 @@ internal sealed class ShopWork(ControlPlane plane, int seed)
             await Ask("/api/patches", order, enough);
             await Task.Delay(random.Next(1000, 4000), CancellationToken.None);
         }
+    }
+
+    /// <summary>Cancels a running installation now and then, at whatever step it is.</summary>
+    public async Task Cancel(CancellationToken enough)
+    {
+        var random = new Random(seed + 2);
+        while (!enough.IsCancellationRequested)
+        {
+            await Task.Delay(random.Next(4000, 16000), CancellationToken.None);
+            var (_, tasks) = await plane.Send(HttpMethod.Get, "/api/patches?status=running");
+            var installations = (tasks as JsonArray ?? []).Where(IsInstallation).ToArray();
+            if (installations is [])
+            {
+                continue;
+            }
+
+            var chosen = installations[random.Next(installations.Length)]!;
+            var (status, body) = await plane.Send(HttpMethod.Post, $"/api/patches/{chosen["id"]}/cancel");
+            Count("cancels", status, body);
+        }
+
+        static bool IsInstallation(JsonNode? task) =>
+            (string?)task!["mode"] is "apply" && $"{task["name"]}".StartsWith(Shops.NamePrefix, StringComparison.Ordinal);
     }
 
     /// <summary>Updates one guest and rolls it back, tries to roll another one back, and releases the holds of all rollbacks.</summary>
@@ -145,8 +168,7 @@ internal sealed class ShopWork(ControlPlane plane, int seed)
     private async Task Ask(string path, JsonObject order, CancellationToken enough)
     {
         var (status, body) = await plane.Send(HttpMethod.Post, path, order);
-        var answer = $"{path["/api/".Length..]} {status} {body?["code"]}".TrimEnd();
-        Answers.AddOrUpdate(answer, 1, (_, count) => count + 1);
+        Count(path["/api/".Length..], status, body);
         if (status is not 202)
         {
             return;
@@ -159,6 +181,9 @@ internal sealed class ShopWork(ControlPlane plane, int seed)
             await Task.Delay(1000, CancellationToken.None);
         }
     }
+
+    private void Count(string what, int status, JsonNode? body) =>
+        Answers.AddOrUpdate($"{what} {status} {body?["code"]}".TrimEnd(), 1, (_, count) => count + 1);
 
     private async Task<bool> HasEnded(string task)
     {
