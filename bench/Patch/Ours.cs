@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
@@ -8,7 +9,7 @@ namespace NannyOrleans.Bench.Patch;
 internal sealed class Ours(BenchServer server, LabHost host)
 {
     private Dictionary<int, string> known = [];
-    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Proxmox VE's own commands that were started for one patch of one guest.</summary>
     public double PveCommandsPerPatch { get; private set; } = double.NaN;
@@ -42,7 +43,8 @@ internal sealed class Ours(BenchServer server, LabHost host)
 
     /// <summary>The same with a snapshot, the probes, and restarts of services.</summary>
     public Task PatchProtected(int[] ids) => Batch(
-        ids, new { agent_ids = ids.Select(id => known[id]), mode = "apply", protection = new { method = "snapshot" }, restart_services = true });
+        ids,
+        new { agent_ids = ids.Select(id => known[id]), mode = "apply", protection = new { method = "snapshot" }, restart_services = true });
 
     /// <summary>The same for a check.</summary>
     public Task Check(int[] ids) => Batch(ids, new { agent_ids = ids.Select(id => known[id]), mode = "dry-run" });
@@ -63,6 +65,7 @@ internal sealed class Ours(BenchServer server, LabHost host)
     private async Task Batch(int[] ids, object request)
     {
         var (server0, agent0) = (ProcessCost.Of(server.Pid).OwnCpuSeconds, ProcessCost.Of(host.AgentPid).OwnCpuSeconds);
+        var watch = Stopwatch.StartNew();
         using var answer = await server.Http.PostAsJsonAsync("/api/patches", request);
         answer.EnsureSuccessStatusCode();
         var batch = (await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("id").GetString();
@@ -83,7 +86,8 @@ internal sealed class Ours(BenchServer server, LabHost host)
                 return;
             }
 
-            await Task.Delay(Poll);
+            // Each question is work for the server. So a long batch is asked less often, and may seem a hundredth longer.
+            await Task.Delay(watch.Elapsed / 100 > ShortestPause ? watch.Elapsed / 100 : ShortestPause);
         }
     }
 }

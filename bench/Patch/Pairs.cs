@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace NannyOrleans.Bench.Patch;
 
-/// <summary>Our way and the bare one in turns. A shared machine varies more than they differ, but neighbours in time meet the same load.</summary>
+/// <summary>Our way and the bare one in turns. A shared machine varies, but neighbours in time meet the same load.</summary>
 internal static class Pairs
 {
     /// <summary>Gives the median of the pairs' ratios.</summary>

@@ -97,7 +97,8 @@ static async Task BesideBare(BenchServer server, LabHost host, Guests guests, Ou
 {
     var ids = Guests.Ids(size);
     var ratio = await Pairs.Ratio(
-        $"{size} containers", Setting("PATCH_PAIRS", 21), () => guests.Reset(size, waits: false), () => Patch(ours.Patch), () => Patch(all.Bare));
+        $"{size} containers", Setting("PATCH_PAIRS", 21), () => guests.Reset(size, waits: false),
+        () => Patch(ours.Patch), () => Patch(all.Bare));
     Figures.AtMost($"patch-{size}-cpu-ours-over-bare", ratio, "x", 1.1);
     await ProgramCosts.Compare(server, host, size, () => guests.Reset(size, waits: false), () => ours.Patch(ids), () => all.Bare(ids));
 

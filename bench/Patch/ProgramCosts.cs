@@ -39,13 +39,16 @@ internal sealed class ProgramCosts
         }
 
         var file = Path.Combine(Path.GetTempPath(), $"nanny-perf-{Guid.NewGuid():N}");
-        string[] arguments = ["record", "-q", "-a", "-e", "cpu-clock", "-F", $"{SamplesPerSecond}", "-o", file, "--", "sh", "-c", "echo; cat"];
-        using var perf = Process.Start(new ProcessStartInfo("perf", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        string[] arguments =
+            ["record", "-q", "-a", "-e", "cpu-clock", "-F", $"{SamplesPerSecond}", "-o", file, "--", "sh", "-c", "echo; cat"];
+        var start = new ProcessStartInfo("perf", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true };
+        using var perf = Process.Start(start)!;
         await perf.StandardOutput.ReadLineAsync(); // it records now
         await work();
         perf.StandardInput.Close();
         await perf.WaitForExitAsync();
-        foreach (var line in (await Shell.Run($"perf script -i '{file}' -F comm,pid", host)).Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        var recorded = await Shell.Run($"perf script -i '{file}' -F comm,pid", host);
+        foreach (var line in recorded.Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
             var words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
             var pid = int.Parse(words[^1], CultureInfo.InvariantCulture);

@@ -27,7 +27,7 @@ internal sealed class SundayCase(int containers, int megabytes)
 
     public async Task Run()
     {
-        Figures.Say($"{containers} containers with systemd and {megabytes} MB each, over {DownloadCase.BitsPerSecond / 1e6} Mbit/s in all.");
+        Figures.Say($"{containers} containers with systemd and {megabytes} MB each, over {DownloadCase.BitsPerSecond / 1e6} Mbit/s.");
         ProgramCosts own = new(), other = new();
         var bare = await Window($"the bare loop, {LoopAtOnce} at once", LoopAtOnce, isOurs: false, other);
         var ours = await Window($"ours, {LoopAtOnce} at once", LoopAtOnce, isOurs: true, own);

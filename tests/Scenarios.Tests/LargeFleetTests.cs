@@ -263,7 +263,8 @@ public sealed class LargeFleetTests : IAsyncLifetime
         Assert.Equal(Json(FleetSummary.Of(overviews)), Json(summary));
         Assert.Equal(overviews.Where(one => !one.Id.IsMachine).Select(one => one.Brief).ToHashSet(), clusters.ToHashSet());
         Assert.Equal(
-            (await fleet.Grains.SumHoles(ids)).SelectMany(one => one.Unknown).ToHashSet(), holes.SelectMany(one => one.Unknown).ToHashSet());
+            (await fleet.Grains.SumHoles(ids)).SelectMany(one => one.Unknown).ToHashSet(),
+            holes.SelectMany(one => one.Unknown).ToHashSet());
     }
 
     private static string Json(object value) => JsonSerializer.Serialize(value);

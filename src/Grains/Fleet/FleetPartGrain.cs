@@ -124,7 +124,8 @@ internal sealed class FleetPartGrain(ShownClusters shownClusters, TimeProvider c
         }
 
         var links = (await GrainFactory.WithLinks(part.Ids)).DistinctBy(cluster => cluster.Id).ToDictionary(cluster => cluster.Id);
-        return [.. part.Ids.OrderBy(one => one.IsMachine).Select(one => new PlacedCluster(one, 0, links.GetValueOrDefault(one)?.Links ?? []))];
+        var ids = part.Ids.OrderBy(one => one.IsMachine);
+        return [.. ids.Select(one => new PlacedCluster(one, 0, links.GetValueOrDefault(one)?.Links ?? []))];
     }
 
     private async Task<PartLayout> LayoutOf(string id)

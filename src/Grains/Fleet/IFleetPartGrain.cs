@@ -61,7 +61,7 @@ public interface IFleetPartGrain : IGrainWithStringKey
 /// <param name="Ids">Their ids.</param>
 public sealed record ClusterList(IReadOnlyList<ClusterId> Ids)
 {
-    /// <summary>In place of ids: all that a silo has in this <see cref="FleetLayout"/>. The release before would take it for none.</summary>
+    /// <summary>In place of ids: all that a silo has in this <see cref="FleetLayout"/>. An older silo would take it for none.</summary>
     public string? Layout { get; init; }
 }
 

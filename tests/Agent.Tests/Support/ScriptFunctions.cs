@@ -5,7 +5,7 @@ using NannyOrleans.Grains.Scripts;
 
 namespace NannyOrleans.Agent.Tests.Support;
 
-/// <summary>Calls functions of a patch script with the files of a <see cref="LabHost"/> as their system, and this machine's programs.</summary>
+/// <summary>Calls functions of a patch script with the files of a <see cref="LabHost"/>, and this machine's programs.</summary>
 internal static class ScriptFunctions
 {
     // The mounts are gone with this process.
