@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2016,SC2034,SC2154 # awk's own text; common.sh and apt-update.sh set and ask for variables
 # All packages of dpkg, whose they are, and what Proxmox's changelogs say of them and of newer ones. Part of apt-update.sh.
 
-# A run that has asked for all versions already does not ask again: after an installation, apt would first make its cache anew.
+# A run that has asked for all versions already does not ask again: after an installation, apt would first make a new cache.
 list_packages() {
     [ -s "$work/archive-list" ] || return 1
     tables=$work/version-tables

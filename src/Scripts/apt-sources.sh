@@ -42,7 +42,7 @@ all_lists_are_fetched() {
     ! grep -qv '^W: The repository ' "$work/complaints"
 }
 
-# "apt-get update" would make its cache anew each time, which is half of a check. That is left to the next command, which does it when a
+# "apt-get update" would make its cache again each time: half of a check. That is left to the next command, which does it when a
 # file has another size or time. That may miss a new list, so the cache is removed when one has come.
 forget_old_cache() {
     # shellcheck disable=SC2016 # awk's fields, not the shell's
