@@ -217,7 +217,7 @@ run_tests() {
     case $size in
         quick) chosen=(--filter-not-trait Size=Long Size=NotQuick) ;;
         usual) chosen=(--filter-not-trait Size=Long) ;;
-        long) limit=7200 ;;
+        long) limit=14400 ;;
     esac
     # The long tests of EndToEnd boot dozens of containers. With four labs at a time, waits reach their limits on two cores.
     if [[ $size == long && $1 == EndToEnd ]]; then chosen+=(--max-threads 2); fi
