@@ -113,8 +113,7 @@ public sealed class ForecastTests : IAsyncLifetime
         Assert.Equal(["off not-running", "pihole no-protection", "web"], run.Ends().Order());
         Assert.Null(AgentRow.Of(await fleet.Machine("pihole"))!.UpdateFailure);
 
-        fleet.Watches = true;
-        await fleet.Pass(TimeSpan.FromSeconds(3));
+        await fleet.SearchForAlerts();
         await fleet.SetClockTo(fleet.Now.AddMinutes(15));
         var alert = Assert.Single(await fleet.OpenAlerts(ProtectionAlerts.Kind));
         Assert.Contains(OnDir, alert.Text);

@@ -96,8 +96,7 @@ public sealed class OutcomeTests : IAsyncLifetime
         await Later(TimeSpan.FromDays(1));
         await fleet.RunNow(test);
         await Later(TimeSpan.FromDays(2));
-        fleet.Watches = true;
-        await fleet.Pass(TimeSpan.FromSeconds(3));
+        await fleet.SearchForAlerts();
         var alerts = (await fleet.Grains.GetGrain<IAlertsGrain>(0).List(new(null, 0, 100) { IsOpen = true })).Items;
         var alert = string.Join(' ', alerts.Where(open => open.Kind is "patch-failed").Select(open => open.Code));
         fleet.Watches = false;

@@ -126,6 +126,14 @@ internal static class Orders
         Assert.Null(added.Refusal);
     }
 
+    /// <summary>Switches the search for alerts on, and waits until it has seen all clusters as they are now.</summary>
+    public static Task SearchForAlerts(this InProcessFleet fleet)
+    {
+        var began = fleet.Now;
+        fleet.Watches = true;
+        return fleet.Until(fleet.Grains.GetGrain<IWatchGrain>(0).Status, search => search.SucceededAt >= began, "a whole search");
+    }
+
     /// <summary>Waits until this many alerts of a kind are open.</summary>
     public static Task<Alert[]> OpenAlerts(this InProcessFleet fleet, string kind, int count = 1)
     {
