@@ -9,7 +9,6 @@ using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Advisories;
-using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -172,6 +171,31 @@ public sealed class LargeFleetTests : IAsyncLifetime
             FindingMerging.Of(await fleet.Grains.GetGrain<IAdvisoriesGrain>(0).Book(), parts, HeldFixes.None, fleet.Now);
     }
 
+    [Theory]
+    [InlineData("tags=='db'")]
+    [InlineData("proxmox_role=='vm'")]
+    [InlineData("name=='b'")]
+    public async Task The_clusters_that_a_preview_reads_have_all_machines_of_its_filter(string filter)
+    {
+        var empty = await AddEmptyClusters(FleetParts.MostAskedSingly);
+        var isSelected = AgentFilter.ParseStored(filter).Test!;
+
+        var part = await fleet.Grains.ClustersThatMayHave([filter]);
+
+        Assert.NotNull(part);
+        Assert.NotEmpty(part);
+        Assert.DoesNotContain(empty, part);
+        var inWholeFleet = await Selected([]);
+        Assert.NotEmpty(inWholeFleet);
+        Assert.Equal(inWholeFleet, await Selected(part));
+
+        async Task<HashSet<string>> Selected(ClusterId[] clusters)
+        {
+            var members = await fleet.Grains.ReadMembers(new([]), clusters);
+            return [.. members.Where(member => member.Rows.Any(isSelected)).Select(member => member.Target.Id)];
+        }
+    }
+
     [Fact]
     public async Task Hosts_that_fall_silent_are_not_shown_as_they_were()
     {
@@ -206,8 +230,7 @@ public sealed class LargeFleetTests : IAsyncLifetime
     public async Task An_alert_begins_and_stays_open_without_a_search_of_all_clusters()
     {
         await AddEmptyClusters(SearchRound.MostSearchedWhole);
-        fleet.Watches = true;
-        await fleet.Until(fleet.Grains.GetGrain<IWatchGrain>(0).Status, search => search.SucceededAt is not null, "a whole search");
+        await fleet.SearchForAlerts();
         var agent = fleet.Agents[0];
         var began = fleet.Now;
         fleet.Reads.Calls.Clear();
