@@ -33,6 +33,35 @@ public sealed class JourneyTests(Installation installation)
     });
 
     [Fact]
+    public Task What_is_typed_stays_after_a_click_in_the_first_live_moment() => installation.Browse(Look.Light, Person.Viewer, async tab =>
+    {
+        var page = tab.Page;
+        var typed = new TaskCompletionSource();
+        await page.RouteAsync("/schedules", async slow =>
+        {
+            await typed.Task;
+            await slow.ContinueAsync();
+        });
+        await page.AddInitScriptAsync("""
+            new MutationObserver((_, observer) => {
+                if (!document.querySelector('#live:not([data-state=drawn])')) { return; }
+                observer.disconnect();
+                Blazor.addEventListener('enhancedload', () => setTimeout(() => { window.isLoaded = true; }));
+                document.querySelector('a[href="/schedules"]').click();
+            }).observe(document, { childList: true, subtree: true });
+            """);
+
+        await tab.Visit("/tokens");
+        await page.Locator("#search").FillAsync("web");
+        typed.SetResult();
+        await page.WaitForFunctionAsync("() => window.isLoaded");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Dark colours" }).ClickAsync();
+
+        await Expect(page.Locator(".frame")).ToHaveAttributeAsync("data-look", "dark");
+        Assert.Equal("web", await page.Locator("#search").InputValueAsync());
+    });
+
+    [Fact]
     public Task A_machine_that_is_let_in_appears_without_a_reload() => installation.Browse(Look.Moving, Person.Administrator, async tab =>
     {
         using var directory = new DataDirectory();
