@@ -7,7 +7,7 @@ namespace NannyOrleans.Scripts.Tests;
 internal sealed class Command : IAsyncDisposable
 {
     /// <summary>What no single command of these tests comes near, even on a busy machine.</summary>
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(TestSize.Of(usual: 3, whenLong: 10));
 
     private readonly Process process;
     private readonly StringBuilder errors = new();

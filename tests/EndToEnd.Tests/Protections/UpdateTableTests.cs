@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using static NannyOrleans.Tests.Support.Waiting;
 
 namespace NannyOrleans.EndToEnd.Tests.Protections;
 
@@ -135,10 +136,6 @@ public sealed class UpdateTableTests(ITestOutputHelper output) : IAsyncLifetime
 
     private async Task<int> Alerts(int vmid) => (await lab.Server.Get("/api/alerts")).AsArray()
         .Count(alert => $"{alert!["kind"]}" is "patch-failed" && $"{alert["machine"]}".EndsWith($"-{vmid}", StringComparison.Ordinal));
-
-    // Probes wait for minutes where a service may still be starting.
-    private static Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor) =>
-        Waiting.Until(ask, isThere, waitedFor, TimeSpan.FromMinutes(5));
 
     private Task<JsonNode> Aftercare(int vmid) => lab.Server.Get($"/api/agents/{vmid}/aftercare");
 
