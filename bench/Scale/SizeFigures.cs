@@ -50,10 +50,12 @@ internal sealed class SizeFigures(WholeFleet fleet, TimeSpan window)
             "vulnerabilities",
             _ => Server.Http.GetAsync("/api/vulnerabilities"),
             list => list.GetProperty("totals").GetProperty("machines").GetInt32() >= fleet.Machines);
+
+        // A preview also names each host whose guests are not known, such as the one that has only lent its token.
         await AskForLarge(
             "preview",
             number => Preview($"proxmox_cluster=='{Layout.ClusterName(number % (hosts / Layout.HostsPerCluster))}'"),
-            preview => preview.GetProperty("matching").GetProperty("total").GetInt32() is Layout.HostsPerCluster * Layout.GuestsPerHost);
+            preview => preview.GetProperty("matching").GetProperty("total").GetInt32() >= Layout.HostsPerCluster * Layout.GuestsPerHost);
         await stop.CancelAsync();
         await checking;
 
