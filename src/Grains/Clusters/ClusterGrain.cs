@@ -36,6 +36,7 @@ internal sealed partial class ClusterGrain(
     private readonly HashSet<NodeName> forgotten = [];
     private readonly Dictionary<NodeName, (Freshness Freshness, bool IsOld)> told = [];
     private readonly Dictionary<NodeName, string> troubles = [];
+    private readonly Dictionary<NodeName, DateTimeOffset> askedAboutSilence = [];
     private ClusterIndex index = new() { Stored = new() };
     private IReadOnlyList<MachineLink> machines = [];
     private Task gathering = Task.CompletedTask;
@@ -372,8 +373,16 @@ internal sealed partial class ClusterGrain(
     // Whether its host is down or its agent alone, the others see: their last word of it may be minutes old. Nobody waits, and who is silent too is not there to be asked.
     private void AskOthers(Member silent, DateTimeOffset now)
     {
+        // An answer from the last third of this silence knows of it. To an overloaded server all seem silent, one after the other.
+        var lastThird = now - (now - index.Known.GetValueOrDefault(silent.Node)?.HeardAt) / NodeKnown.MissedIntervals;
         foreach (var other in index.Stored.Nodes.Where(other => other.Node != silent.Node && index.Known.GetValueOrDefault(other.Node)?.IsOnline(now) is true))
         {
+            if (askedAboutSilence.TryGetValue(other.Node, out var askedAt) && lastThird < askedAt && askedAt <= now)
+            {
+                continue;
+            }
+
+            askedAboutSilence[other.Node] = now;
             GrainFactory.GetGrain<INodeGrain>(new NodeKey(Id, other.Node).ToString()).Discover(new(null) { HostOnly = true }).Ignore();
         }
     }

@@ -219,6 +219,29 @@ public sealed class ClusterGrainTests(SiloCluster silo)
     }
 
     [Fact]
+    public async Task When_two_nodes_fall_silent_together_the_third_is_asked_once()
+    {
+        var pve3 = NodeName.Parse("pve3");
+        var thirdAgent = AgentId.Parse("01M83HYC366EDV4QB830883JAV");
+        await TwoNodes();
+        await Node(pve3).Enrol(Some.Enrolment(thirdAgent, pve3));
+        await Cluster.Enrol(pve3, Some.Enrolment(thirdAgent, pve3));
+        await Cluster.RecordMetrics(Some.Pve2, Some.Metrics(intervalSeconds: 3600));
+        var other = await ListeningSession.Open(silo.Grains, Node(Some.Pve2), Some.OtherAgent);
+
+        // The timer for the first finds both silent.
+        await Cluster.RecordMetrics(pve3, Some.Metrics(intervalSeconds: 5));
+        await Cluster.RecordMetrics(Some.Pve1, Some.Metrics(intervalSeconds: 1));
+        await Cluster.Overview();
+        silo.Clock.Shift += TimeSpan.FromSeconds(16);
+
+        Assert.True((await other.NextAsk()).HostOnly);
+        Assert.Equal(2, (await Cluster.Overview()).NodeCount.Offline);
+        await Node(Some.Pve2).Discover(new(Db));
+        Assert.Equal(Db, (await other.NextAsk()).Vmid);
+    }
+
+    [Fact]
     public async Task What_an_operation_found_is_stored_once_and_an_older_one_changes_nothing()
     {
         await TwoNodes();
