@@ -28,16 +28,16 @@ internal sealed record Probe(GrainId Grain, Func<Task> Ask)
 
     private static IEnumerable<Probe> Make(IGrainFactory grains, int round)
     {
-        var cluster = $"c{round:x16}";
+        // Each is of another cluster, since those of one cluster would all be on one silo.
         foreach (var number in Enumerable.Range(1, 150))
         {
-            var node = grains.GetGrain<INodeGrain>($"{cluster}/pve{number}");
+            var node = grains.GetGrain<INodeGrain>($"c{round:x8}{number:x8}/pve1");
             yield return new(node.GetGrainId(), () => node.IsAgent(Agent));
         }
 
-        foreach (var number in Enumerable.Range(100, 50))
+        foreach (var number in Enumerable.Range(151, 50))
         {
-            var guest = grains.GetGrain<IGuestGrain>($"{cluster}/{number}");
+            var guest = grains.GetGrain<IGuestGrain>($"c{round:x8}{number:x8}/100");
             yield return new(guest.GetGrainId(), guest.Get);
         }
     }

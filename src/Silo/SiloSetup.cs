@@ -85,6 +85,7 @@ public static class SiloSetup
                 silo.UseAdoNetReminderService(reminders => (reminders.Invariant, reminders.DataSource) = (Npgsql, database));
                 silo.Configure<ClusterMembershipOptions>(new Failover(options).Configure);
                 silo.AddIncomingGrainCallFilter<PlainFailures>();
+                ClusterPlacement.AddTo(silo);
                 silo.Configure<ConnectionOptions>(new Failover(options).Configure);
             }
 

@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -48,6 +50,9 @@ public sealed class FrozenSiloTests(SharedPostgres postgres) : IDisposable
         await Waiting.Until(() => Failure(node.Enrol(new(Agent, "pve1", "lab"))), failure => failure is null, "the enrolment");
         RequestContext.Clear();
         Assert.Equal(there, await silos.GetActivationAddress(node));
+
+        // Without a hint, a node is with its cluster, as soon as each silo knows the others.
+        await Waiting.Until(() => AreNewNodesWithTheirClusters(grains), areTogether => areTogether, "nodes on their clusters' silos");
         var agent = new ConnectedAgent();
         var session = grains.CreateObjectReference<IAgentSession>(agent);
         var ticket = (await node.Attach(Agent, session)).Value!;
@@ -103,6 +108,32 @@ public sealed class FrozenSiloTests(SharedPostgres postgres) : IDisposable
         var client = builder.Build();
         await client.StartAsync().Within("a gateway");
         return client;
+    }
+
+    private static async Task<bool> AreNewNodesWithTheirClusters(IGrainFactory grains)
+    {
+        var silos = grains.GetGrain<IManagementGrain>(0);
+        var used = new HashSet<SiloAddress?>();
+        for (var number = 0; number < 20; number++)
+        {
+            var id = $"c{RandomNumberGenerator.GetHexString(16, lowercase: true)}";
+            var cluster = grains.GetGrain<IClusterGrain>(id);
+            var node = grains.GetGrain<INodeGrain>($"{id}/pve1");
+            if (await Failure(Task.WhenAll(cluster.Stored(), node.Inventory())) is not null)
+            {
+                return false;
+            }
+
+            var home = await silos.GetActivationAddress(cluster);
+            if (!Equals(home, await silos.GetActivationAddress(node)))
+            {
+                return false;
+            }
+
+            used.Add(home);
+        }
+
+        return used.Count is 3;
     }
 
     private async Task<NodeState> Stored() => System.Text.Json.JsonSerializer.Deserialize<NodeState>(
