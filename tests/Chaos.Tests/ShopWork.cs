@@ -84,7 +84,7 @@ internal sealed class ShopWork(ControlPlane plane, int seed)
             }
 
             var chosen = installations[random.Next(installations.Length)]!;
-            var (status, body) = await plane.Send(HttpMethod.Post, $"/api/patches/{chosen["id"]}/cancel");
+            var (status, body) = await plane.Send(HttpMethod.Post, $"/api/patches/{chosen["operation_id"]}/cancel");
             Count("cancels", status, body);
         }
 
