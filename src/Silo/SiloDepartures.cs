@@ -96,7 +96,7 @@ internal sealed class LostCalls(SiloDepartures departures) : IOutgoingGrainCallF
         {
             await call.WaitAsync(death);
         }
-        catch (OperationCanceledException) when (death.IsCancellationRequested && !call.IsCompleted)
+        catch (OperationCanceledException) when (death.IsCancellationRequested)
         {
             call.Ignore();
             throw new SiloUnavailableException($"A server stopped while {context.InterfaceName}.{context.MethodName} was waited for; whether it was carried out is not known.");
