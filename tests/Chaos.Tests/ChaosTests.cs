@@ -197,7 +197,7 @@ public sealed class ChaosTests
         score.None("lost", "operations", lost.Concat(unfinished));
         score.None("doubled", "operations", doubled.Concat(judge.Doubled()).Concat(await protectedWork.DoubledRuns()));
         score.None("untrue", "operations", untrue.Select(operation => operation.ToJsonString()).Concat(judge.Untrue()));
-        var keptOnPurpose = trace.KeptOnPurpose(Shops.Groups, judge.CutOff()).ToHashSet();
+        var keptOnPurpose = trace.KeptOnPurpose(Shops.Groups, judge.CutOff()).Concat(judge.FirstOfLastGoodRun(Shops.Groups)).ToHashSet();
         await protectedWork.ScoreLeftovers(score, keptOnPurpose, [real, generated], Containers.Length + Generated + Shops.Guests.Length);
         await protectedWork.ScoreDeliveries(score, trace);
         protectedWork.ScoreWork(score, judge, trace);

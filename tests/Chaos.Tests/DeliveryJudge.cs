@@ -53,5 +53,7 @@ internal static class DeliveryJudge
         }
     }
 
-    private static string NewsOf(JsonNode alert) => $"{alert["key"]} ({alert["severity"]}, {alert["began_at"]} to {alert["ended_at"]})";
+    // Another version that was rolled back is another subject, and news.
+    private static string NewsOf(JsonNode alert) =>
+        $"{alert["key"]} {alert["subjects"]?.ToJsonString()} ({alert["severity"]}, {alert["began_at"]} to {alert["ended_at"]})";
 }

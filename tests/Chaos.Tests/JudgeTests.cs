@@ -73,6 +73,23 @@ public sealed class JudgeTests
         Assert.Equal(["nanny-C"], trace.KeptOnPurpose(Shops.Groups, []));
     }
 
+    [Fact]
+    public void Only_the_run_with_the_last_good_update_keeps_its_first_snapshot()
+    {
+        var trace = new ShopTrace(
+        [
+            "1 2 903 snapshot nanny-A", "3 4 903 install shop 1.1 good",
+            "5 6 903 snapshot nanny-B", "7 8 903 install shop 1.2 good",
+            "9 10 903 snapshot nanny-C", "11 12 903 install application:till 1.3 good",
+        ]);
+
+        var judge = new ShopJudge(trace, [Of("A", "first"), Of("B", "second"), Of("C", "second")]);
+
+        Assert.Equal(["nanny-B"], judge.FirstOfLastGoodRun(Shops.Groups));
+
+        static JsonNode Of(string id, string run) => new JsonObject { ["id"] = id, ["mode"] = "apply", ["batch"] = run };
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -87,13 +104,15 @@ public sealed class JudgeTests
     }
 
     [Theory]
-    [InlineData("first", 0)]
-    [InlineData("second", 1)]
-    public void A_repeat_must_have_the_id_of_its_first_message(string id, int doubled)
+    [InlineData("first", "shop 1.4", 0)]
+    [InlineData("second", "shop 1.4", 1)]
+    [InlineData("second", "shop 1.8", 0)]
+    public void A_repeat_must_have_the_id_of_its_first_message(string id, string subject, int doubled)
     {
-        Assert.Equal(doubled, DeliveryJudge.Doubled([Message("first"), Message(id)]).Count());
+        Assert.Equal(doubled, DeliveryJudge.Doubled([Message("first", "shop 1.4"), Message(id, subject)]).Count());
 
-        static Received Message(string id) => new(JsonNode.Parse($$"""{"id":"{{id}}","alerts":[{"key":"disk"}]}""")!, HasReceipt: true);
+        static Received Message(string id, string subject) =>
+            new(JsonNode.Parse($$"""{"id":"{{id}}","alerts":[{"key":"undone","subjects":["{{subject}}"]}]}""")!, HasReceipt: true);
     }
 
     [Fact]

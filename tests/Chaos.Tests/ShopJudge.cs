@@ -41,6 +41,22 @@ internal sealed class ShopJudge
             .Select(operation => $"{operation["id"]}"),
     ];
 
+    /// <summary>Names the first snapshot of the run that brought a guest's last good update. It is kept to undo the whole run.</summary>
+    public IEnumerable<string> FirstOfLastGoodRun(IEnumerable<ShopGroup> groups)
+    {
+        var runs = installations.ToDictionary(operation => $"{operation["id"]}", operation => (string?)operation["batch"]);
+        var cutOff = CutOff();
+        foreach (var vmid in groups.Where(group => group.KeepDays > 0).SelectMany(group => group.Members))
+        {
+            var changes = trace.Updates.FindAll(update => update.Snapshot.Vmid == vmid && update.Installs.Count > 0);
+            var lastGood = changes.FindLast(update => update.IsGood && !cutOff.Contains(update.Operation));
+            if (lastGood is not null && runs.GetValueOrDefault(lastGood.Operation) is { } run)
+            {
+                yield return changes.First(update => runs.GetValueOrDefault(update.Operation) == run).Snapshot.Name;
+            }
+        }
+    }
+
     public IEnumerable<string> Doubled()
     {
         foreach (var operation in installations.Where(operation => InstallsOf(operation).Length > 1 || UndoingsOf(operation) > 1))
