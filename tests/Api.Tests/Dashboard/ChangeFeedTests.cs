@@ -83,7 +83,7 @@ public sealed class ChangeFeedTests : IAsyncLifetime
     [Long] // SplitShapeTests kills a silo, and the next test lets one depart
     public async Task Where_the_silo_is_killed_it_is_not_live_and_after_its_return_anything_may_have_changed()
     {
-        await Start(embedded: false);
+        await Start(embedded: false, callLimit: TimeSpan.FromSeconds(10)); // so long a call to the dead silo hangs
         using var one = Feed.Listen(Hear, new Change(ChangeKind.Cluster, cluster, "pve1"));
         await Report();
         await Heard(new(ChangeKind.Cluster, cluster, "pve1"));
@@ -133,19 +133,21 @@ public sealed class ChangeFeedTests : IAsyncLifetime
 
     private Task<FeedHealth> Live(bool isLive) => Waiting.Until(() => Task.FromResult(Feed.Health), health => health.IsLive == isLive, $"the feed to be live: {isLive}");
 
-    private async Task Start(bool embedded)
+    // A first call compiles much code. On busy cores that can take longer than the product's limit for a call.
+    private async Task Start(bool embedded, TimeSpan? callLimit = null)
     {
         var builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
         if (embedded)
         {
             builder.AddSilo(new() { DataDirectory = data.Path, Port = 0 }, withGateway: false);
+            builder.Services.Configure<SiloMessagingOptions>(calls => calls.ResponseTimeout = callLimit ?? Waiting.Limit);
         }
         else
         {
             await StartSilo();
             builder.AddSiloClient(new() { DataDirectory = data.Path, GatewayPort = gateway });
-            builder.Services.Configure<ClientMessagingOptions>(client => client.ResponseTimeout = TimeSpan.FromSeconds(10)); // how long a call to a dead silo hangs
+            builder.Services.Configure<ClientMessagingOptions>(calls => calls.ResponseTimeout = callLimit ?? Waiting.Limit);
         }
 
         builder.Services.AddChangeFeed();
