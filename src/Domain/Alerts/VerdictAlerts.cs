@@ -21,8 +21,11 @@ public static class VerdictAlerts
     // A person may be in the middle of changing the repositories.
     private const int NoFixesMinutes = 15;
 
+    // A repaired machine may pass its probes before a report says that its old code is gone.
+    private const int OldCodeMinutes = 15;
+
     // A restart that follows its update in the same window is no news.
-    private static readonly TimeSpan RestartWithin = TimeSpan.FromHours(6);
+    private static readonly TimeSpan RestartWithin = TimeSpan.FromHours(6) - TimeSpan.FromMinutes(OldCodeMinutes);
 
     /// <summary>The findings, each with the machines that have it. A machine keeps one while its agent is silent.</summary>
     public static IEnumerable<VerdictFinding> Find(IReadOnlyList<RosterMachine> machines, DateTimeOffset now)
@@ -38,7 +41,7 @@ public static class VerdictAlerts
 
     /// <summary>The finding of some machines on which old code runs.</summary>
     public static VerdictFinding OfOldCode(IEnumerable<RosterMachine> machines) =>
-        new(RestartNeeded, AlertLevel.Warning, "old code still runs", 0, machines);
+        new(RestartNeeded, AlertLevel.Warning, "old code still runs", OldCodeMinutes, machines);
 
     /// <summary>A finding for each release that ends soon or has ended.</summary>
     public static IEnumerable<VerdictFinding> OfReleases(IEnumerable<RosterMachine> machines)

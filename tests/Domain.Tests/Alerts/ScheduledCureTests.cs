@@ -116,15 +116,17 @@ public sealed class ScheduledCureTests
     }
 
     [Theory]
-    [InlineData(0, false)] // the check after a repair has not ended
-    [InlineData(15, true)]
-    public void Updates_that_are_overdue_for_a_moment_send_no_message(int minutes, bool isSent)
+    [InlineData("overdue", 0, false)] // the check after a repair has not ended
+    [InlineData("overdue", 15, true)]
+    [InlineData(VerdictAlerts.RestartNeeded, 0, false)] // the report after a repair has not come
+    [InlineData(VerdictAlerts.RestartNeeded, 15, true)]
+    public void What_is_late_for_a_moment_sends_no_message(string kind, int minutes, bool isSent)
     {
-        var overdue = Find(new(), days: 8).Single(alert => alert.Kind is "overdue");
+        var late = Find(new(), days: 8).Single(alert => alert.Kind == kind);
         var foundAt = Noon.AddDays(8);
-        var waiting = new Dictionary<string, DateTimeOffset> { [overdue.Key] = foundAt };
+        var waiting = new Dictionary<string, DateTimeOffset> { [late.Key] = foundAt };
 
-        var changes = AlertMachine.Step([], waiting, new([overdue], _ => false), [], foundAt.AddMinutes(minutes), () => "1");
+        var changes = AlertMachine.Step([], waiting, new([late], _ => false), [], foundAt.AddMinutes(minutes), () => "1");
 
         Assert.Equal(isSent, changes.News.Count > 0);
     }
