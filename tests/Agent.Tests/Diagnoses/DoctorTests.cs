@@ -108,8 +108,7 @@ public sealed class DoctorTests : IDisposable
             File.CreateSymbolicLink(Path.Combine(bin, program), host.SearchPath.Split(':').Select(directory => Path.Combine(directory, program)).First(File.Exists));
         }
 
-        host.Write($"family/{tool}", $"#!/bin/sh\n{command}\n");
-        File.SetUnixFileMode(Path.Combine(bin, tool), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        ShellProgram.Write(Path.Combine(bin, tool), command);
         host.Command("pct", Entered.Replace("sh -c \"$7\"", $"sh -c \"$(printf '%s' \"$7\" | sed 's#^PATH=[^ ]*#PATH={bin}#')\"", StringComparison.Ordinal));
         Assert.Equal(result, Of(await Examine(100), "package-database").Result);
     }

@@ -62,9 +62,7 @@ public sealed class VmRunTests : IDisposable
     public async Task A_start_that_is_on_its_way_is_prevented_by_whoever_comes_first()
     {
         // A systemd-run that says it failed and starts the unit all the same, later.
-        var program = Path.Combine(folder, "systemd-run");
-        await File.WriteAllTextAsync(program, "#!/bin/sh\nexit 1\n", TestContext.Current.CancellationToken);
-        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        ShellProgram.Write(Path.Combine(folder, "systemd-run"), "exit 1");
         Assert.Equal(string.Empty, await Start("echo ran >../ran", systemd: folder, exit: 1));
         Assert.Equal("prevented", (await Look()).State);
         await Sh($"sh {Inside("runner")} {Inside("")} sh script", "", 1);
@@ -138,9 +136,7 @@ public sealed class VmRunTests : IDisposable
     public async Task Where_there_is_systemd_it_runs_in_a_unit_of_its_own()
     {
         // Stands in for systemd-run: it notes its words and runs the command that follows the options.
-        var program = Path.Combine(folder, "systemd-run");
-        await File.WriteAllTextAsync(program, "#!/bin/sh\necho \"$3 $4\" >\"${0%/*}/unit\"\nshift 4\n\"$@\"\n", TestContext.Current.CancellationToken);
-        File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        ShellProgram.Write(Path.Combine(folder, "systemd-run"), "echo \"$3 $4\" >\"${0%/*}/unit\"\nshift 4\n\"$@\"");
         Assert.Equal("started\n", await Start("exit 7", systemd: folder));
         Assert.Equal(7, (await Until("ended")).ExitCode);
         Assert.Equal($"--unit nanny-{Job}\n", await File.ReadAllTextAsync(Path.Combine(folder, "unit"), TestContext.Current.CancellationToken));

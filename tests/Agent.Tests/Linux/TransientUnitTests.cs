@@ -1,4 +1,5 @@
 using NannyOrleans.Agent.Linux;
+using NannyOrleans.Agent.Tests.Support;
 
 namespace NannyOrleans.Agent.Tests.Linux;
 
@@ -152,9 +153,5 @@ public sealed class TransientUnitTests : IDisposable
 
     private void SystemdRuns() => Directory.CreateDirectory($"{root}/run/systemd/system");
 
-    private void Program(string name, string script)
-    {
-        File.WriteAllText($"{root}/bin/{name}", $"#!/bin/sh\n{script}\n");
-        File.SetUnixFileMode($"{root}/bin/{name}", UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-    }
+    private void Program(string name, string script) => ShellProgram.Write($"{root}/bin/{name}", script);
 }

@@ -27,8 +27,8 @@ public static class HostFiles
         host.Write("sys/class/dmi/id/product_uuid", "4C4C4544-0000-0000-0000-000000000001\n");
         host.Write("var/lib/dpkg/status", Package("proxmox-kernel-6.17.4-1-pve-signed") + Package("proxmox-ve"));
         host.Write("boot/vmlinuz-6.17.4-1-pve", string.Empty);
-        host.Write("usr/bin/getent", "#!/bin/sh\n[ \"$2\" = deb.example.org ]\n"); // instead of this machine's resolver
-        File.SetUnixFileMode(Path.Combine(host.Directory, "usr/bin/getent"), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        // Instead of this machine's resolver.
+        ShellProgram.Write(Path.Combine(host.Directory, "usr/bin/getent"), "[ \"$2\" = deb.example.org ]");
         host.Write("etc/apt/sources.list", "deb http://deb.example.org/debian trixie main\n");
         host.Write("etc/apt/sources.list.d/proxmox.sources", "Types: deb\nURIs: http://pve.example.org/debian/pve\nSuites: bookworm\nComponents: pve-no-subscription\n");
         host.Write("var/lib/apt/lists/lock", string.Empty);

@@ -62,14 +62,7 @@ public sealed class LabHost : IDisposable
     }
 
     /// <summary>Puts a shell script in the place of one of Proxmox's commands.</summary>
-    public void Command(string name, string script)
-    {
-        // Replaced by rename: the old one may be running.
-        var path = Path.Combine(Bin, name);
-        Write($"usr/sbin/{name}.new", $"#!/bin/sh\nroot={Directory}\n{script}\n");
-        File.SetUnixFileMode($"{path}.new", UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        File.Move($"{path}.new", path, overwrite: true);
-    }
+    public void Command(string name, string script) => ShellProgram.Write(Path.Combine(Bin, name), $"root={Directory}\n{script}");
 
     /// <summary>
     /// A pct whose <c>exec</c> runs the command on this machine, script on standard input, as lxc-attach would in a container. What
