@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -117,7 +118,7 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
 
         var snapshot = Saved!.Snapshot!;
         var startBy = update.Job.Protection!.Policy.RollbackBy(snapshot, took);
-        var job = new RollBackGuest(update.Job.Id.Derive("back"), Seconds, Vmid, snapshot.Name) { StartBy = startBy };
+        var job = new RollBackGuest(UpdateLedger.VmRollbackOf(update.Job.Id), Seconds, Vmid, snapshot.Name) { StartBy = startBy };
         return OnHost(update, job, now);
     }
 

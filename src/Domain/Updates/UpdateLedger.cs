@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
@@ -50,12 +51,20 @@ public static partial class UpdateLedger
         return updates;
     }
 
+    /// <summary>Gives the id of the task with which a host undoes a failed update of the agent inside its VM.</summary>
+    public static JobId VmRollbackOf(JobId update) => update.Derive("back");
+
     /// <summary>Takes the rollback of the VM around a machine, which the VM's host has done.</summary>
     public static MachineUpdates TakeRollbackOfVm(MachineUpdates known, OperationRecord rollback)
     {
         var updates = known;
         foreach (var before in known.All)
         {
+            if (HasEndOfUndoneUpdate(before, rollback))
+            {
+                continue;
+            }
+
             // Its host has another clock. And the update that it undoes may end after it, with an earlier time.
             var byOwnClock = rollback with { CompletedAt = MarkOf(before).EndedAt };
             if (Summarize(before, byOwnClock, before.Source, host: null) is { } summary)
@@ -91,6 +100,10 @@ public static partial class UpdateLedger
 
     /// <summary>True when the ledger has taken the end that the server learned of at that time, or a later one.</summary>
     public static bool HasHeardOf(PatchState? known, DateTimeOffset reportedAt) => known?.Last?.ReportedAt >= reportedAt;
+
+    // The host's report may come late, or twice. The update's own end has said more: also why it was undone.
+    private static bool HasEndOfUndoneUpdate(PatchState known, OperationRecord rollback) =>
+        (known.Outcomes ?? []).Any(ended => ended.Outcome is UpdateOutcome.RolledBack && VmRollbackOf(ended.Update) == rollback.Id);
 
     // Ids say when work was ordered, and it may have waited for days. So ends are compared. A host's clock can be wrong by years:
     // what was ordered after the server had learned of the known end is newer, whatever that clock says.

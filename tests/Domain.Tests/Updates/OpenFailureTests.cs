@@ -233,6 +233,20 @@ public sealed class OpenFailureTests
         Assert.Equal(undone.Id, ledger.Trouble?.Operation);
     }
 
+    [Fact]
+    public void The_rollback_of_a_VM_that_comes_after_the_end_of_its_update_leaves_that_failure_in_sight()
+    {
+        Take(Check());
+        Take(Check() with { Source = ComposeImages.Name, Findings = Found(PatchMode.DryRun, []) with { Applications = [] } });
+        var undone = Take(Undone() with { Findings = null });
+
+        ledger = UpdateLedger.TakeRollbackOfVm(ledger, Next() with { Id = undone.Id.Derive("back"), Work = WorkKind.Rollback });
+
+        Assert.Equal(undone.Id, ledger.Trouble?.Operation);
+        Assert.Equal(undone.Id, ledger.Patches!.Last!.Operation);
+        Assert.Null(ledger.Of(ComposeImages.Name)!.ListedAt);
+    }
+
     private static PackageExceptionApplied HoldOf(OperationRecord undone) => new(undone.Id.Value, ["shop"], null)
     {
         Versions = new Dictionary<string, string> { ["shop"] = "2" },
