@@ -1,17 +1,26 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+using Orleans.Runtime.MembershipService;
 
 namespace NannyOrleans.Silo.Tests.Postgres;
 
 /// <summary>Our SQL under Orleans' own membership and reminder tables.</summary>
 [NotQuick]
-public sealed class OrleansTablesTests(SiloOnPostgres shared) : IClassFixture<SiloOnPostgres>
+public sealed class OrleansTablesTests(SiloOnPostgres shared) : IClassFixture<SiloOnPostgres>, IAsyncLifetime
 {
     private static int used = 20000;
 
-    private IMembershipTable Members => shared.Silo.Services.GetRequiredService<IMembershipTable>();
+    // Of another silo cluster. In its own, the running silo declares these silos dead, and so changes the version under a test.
+    private AdoNetClusteringTable Members { get; } = ActivatorUtilities.CreateInstance<AdoNetClusteringTable>(
+        shared.Silo.Services, Options.Create(new ClusterOptions { ClusterId = $"{Guid.NewGuid()}" }));
 
     private IReminderTable Reminders => shared.Silo.Services.GetRequiredService<IReminderTable>();
+
+    public async ValueTask InitializeAsync() => await Members.InitializeMembershipTableAsync(tryInitTableVersion: true);
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
     [Fact]
     public async Task A_silo_joins_once_and_only_over_the_version_that_was_read()
@@ -59,7 +68,7 @@ public sealed class OrleansTablesTests(SiloOnPostgres shared) : IClassFixture<Si
         foreach (var silo in new[] { dead, alive })
         {
             Assert.True(await Members.InsertRowAsync(silo, (await Members.ReadAllAsync()).Version.Next()));
-            silo.IAmAliveTime = new(2126, 1, 2, 3, 4, 5, DateTimeKind.Utc); // not in the past, which the running silo clears away too
+            silo.IAmAliveTime = new(2126, 1, 2, 3, 4, 5, DateTimeKind.Utc);
             await Members.UpdateIAmAliveAsync(silo);
         }
 
