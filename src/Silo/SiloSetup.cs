@@ -172,7 +172,7 @@ public static class SiloSetup
 
         var database = PostgresDatabase.Open(options);
         services.AddSingleton(database);
-        services.AddPooledDbContextFactory<PostgresHistoryDb>(history => history.UseNpgsql(database));
+        services.AddPooledDbContextFactory<PostgresHistoryDb>(history => history.UseNpgsql(database).SkipModelCheck());
         services.AddSingleton<IDbContextFactory<HistoryDb>, PostgresHistoryFactory>();
         services.AddHostedService<DatabaseAwaited>();
         services.AddHostedService<HistoryMigration>();
@@ -194,7 +194,7 @@ public static class SiloSetup
             var path = options.PathOf("history.db");
             SqliteFiles.Open(path, () => SqliteFiles.Prepare(path));
             services.AddPooledDbContextFactory<HistoryDb>(history =>
-                history.UseSqlite(SqliteFiles.Existing(path)).AddInterceptors(new FullSync()));
+                history.UseSqlite(SqliteFiles.Existing(path)).AddInterceptors(new FullSync()).SkipModelCheck());
             services.AddHostedService<HistoryMigration>();
         }
 

@@ -52,7 +52,8 @@ internal static class TokenSetup
         {
             var database = services.AddPostgres(data);
             services.AddDbContext<AccountsDb, PostgresAccountsDb>(accounts =>
-                accounts.UseNpgsql(database, postgres => postgres.MigrationsHistoryTable(PostgresAccountsDb.Migrations)).UseOpenIddict());
+                accounts.UseNpgsql(database, postgres => postgres.MigrationsHistoryTable(PostgresAccountsDb.Migrations))
+                    .UseOpenIddict().SkipModelCheck());
             services.AddDatabaseCheck<AccountsDb>(Accounts, isShared: true, (provider, _) => Task.FromResult<AccountsDb>(new PostgresAccountsDb(provider.GetRequiredService<DbContextOptions<PostgresAccountsDb>>())));
         }
         else
@@ -60,7 +61,7 @@ internal static class TokenSetup
             var path = data.PathOf("accounts.db");
             SqliteFiles.Open(path, () => SqliteFiles.Prepare(path));
             services.AddDbContext<AccountsDb>(accounts =>
-                accounts.UseSqlite(SqliteFiles.Existing(path)).AddInterceptors(new FullSync()).UseOpenIddict());
+                accounts.UseSqlite(SqliteFiles.Existing(path)).AddInterceptors(new FullSync()).UseOpenIddict().SkipModelCheck());
             services.AddDatabaseCheck(Accounts, isShared: false, (provider, _) => Task.FromResult(new AccountsDb(provider.GetRequiredService<DbContextOptions<AccountsDb>>())));
         }
 

@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Migrations;
 
@@ -10,6 +11,12 @@ public interface ITablesMigration : IHostedService;
 /// <summary>How it is done.</summary>
 public static class TablesMigration
 {
+    /// <summary>
+    /// Leaves it to the tests to compare the model with the migrations. The answer is the same at each start, and takes two more models.
+    /// </summary>
+    public static DbContextOptionsBuilder SkipModelCheck(this DbContextOptionsBuilder options) =>
+        options.ConfigureWarnings(warnings => warnings.Ignore(RelationalEventId.PendingModelChangesWarning));
+
     /// <summary>Applies what is missing. What a later release has added stays: it only adds, so that both run side by side for a while.</summary>
     public static async Task Apply(DatabaseFacade database, CancellationToken cancellationToken)
     {
