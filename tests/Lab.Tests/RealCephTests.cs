@@ -57,6 +57,21 @@ public sealed class RealCephTests
 
     [Long]
     [Fact]
+    public async Task Questions_that_go_straight_to_the_monitors_get_the_answers_of_the_real_command()
+    {
+        await using var lab = await Up("ceph real on=pve1");
+        foreach (var question in (string[])["osd dump", "mon stat", "node ls"])
+        {
+            // With -f the lab starts the real command. A map may change once between the calls.
+            var before = await lab.Must("pve1", $"ceph {question} -f json");
+            var straight = await lab.Must("pve1", $"ceph {question} --format json");
+            var after = await lab.Must("pve1", $"ceph {question} -f json");
+            Assert.Contains(straight, (string[])[before, after]);
+        }
+    }
+
+    [Long]
+    [Fact]
     public async Task The_judge_notices_a_lost_write_and_a_file_system_and_a_pool_that_were_offline()
     {
         await using var lab = await Up("ceph real size=2 mds=pve2");

@@ -36,7 +36,7 @@ internal sealed class Ceph(LabHost host)
             return Answer.Dies(1, "Error initializing cluster client: ObjectNotFound('RADOS object not found (error calling conf_read_file)')");
         }
 
-        if (host.Plan.HasRealCeph) { return new CephSystem(host.Directory).Become(["ceph", .. words]); }
+        if (host.Plan.HasRealCeph) { return new CephSystem(host.Directory).Become(RealCommand(words)); }
         var (plain, format, wrong) = Format(words);
         if (wrong is not null) { return wrong; }
         if (!HasMonitors) { return Answer.Dies(1, "[errno 110] RADOS timed out (error connecting to the cluster)"); }
@@ -53,6 +53,17 @@ internal sealed class Ceph(LabHost host)
             ["mds", "ok-to-stop", .. { Length: > 0 } names] => Remark($"should be safe to stop [{string.Join(',', names)}]"),
             _ => Answer.Dies(Invalid, $"nanny-lab: `ceph {string.Join(' ', words)}` is not in this lab"),
         };
+    }
+
+    // Agents ask these three every few seconds during a rolling update.
+    private static string[] RealCommand(string[] words)
+    {
+        if (words is [var subject, var verb, "--format", "json"] && $"{subject} {verb}" is "osd dump" or "mon stat" or "node ls")
+        {
+            return ["python3", "-c", Resource.Text("ceph/ask.py"), $"{subject} {verb}"];
+        }
+
+        return ["ceph", .. words];
     }
 
     /// <summary>Sets or takes a flag, as `ceph osd set` and `unset` do; repeating it changes nothing and says the same.</summary>
