@@ -13,6 +13,7 @@ using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Silo;
 using NannyOrleans.Silo.Storage;
+using Orleans.Serialization.TypeSystem;
 using Orleans.Storage;
 
 namespace NannyOrleans.Scenarios.Tests.Support;
@@ -41,8 +42,9 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
         TimeProviderNames.ActivationManagement, TimeProviderNames.GrainDirectory,
     ];
 
-    // All silos use that of the first: a new one compiles code for each stored type again. It holds no state of a grain.
+    // All silos use those of the first: new ones would go through all types again. They hold no state of a grain.
     private static IGrainStorageSerializer? serializer;
+    private static TypeConverter? typeNames;
 
     private readonly DataDirectory data = new();
     private readonly SteppedClock clock = new(Noon);
@@ -254,6 +256,7 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
             new() { DataDirectory = data.Path, Postgres = postgres, Port = 0, UpdateChecks = updateChecks }, withGateway: false);
         builder.Services.AddSingleton(services =>
             serializer ??= ActivatorUtilities.CreateInstance<SystemTextJsonGrainStorageSerializer>(services));
+        builder.Services.AddSingleton(services => typeNames ??= ActivatorUtilities.CreateInstance<TypeConverter>(services));
         builder.Services.AddSingleton<IMessageSender>(Inbox);
         builder.Services.AddSingleton<IIncomingGrainCallFilter>(activity);
         builder.Services.AddSingleton<IIncomingGrainCallFilter>(Failing);
