@@ -22,9 +22,12 @@ public sealed class LabHost : IDisposable
         Write("proc/sys/kernel/random/boot_id", "5f0cbd1e-9d07-4f6c-8b6d-111111111111\n");
         System.IO.Directory.CreateDirectory(Path.Combine(Directory, "etc/pve/nodes/pve1/lxc"));
         System.IO.Directory.CreateDirectory(Path.Combine(Directory, "etc/pve/nodes/pve1/qemu-server"));
-        Command("pveversion", "echo 'pve-manager/9.2.11/0000000000000000 (running kernel: 6.17.4-1-pve)'");
-        Command("qm", ":");
-        Command("pct", ":");
+
+        // Links: writing a command takes a process, and there are hosts by the thousand.
+        System.IO.Directory.CreateDirectory(Bin);
+        File.CreateSymbolicLink(Path.Combine(Bin, "pveversion"), $"{AppContext.BaseDirectory}Fixtures/programs/pveversion.sh");
+        File.CreateSymbolicLink(Path.Combine(Bin, "qm"), $"{AppContext.BaseDirectory}Fixtures/programs/silent.sh");
+        File.CreateSymbolicLink(Path.Combine(Bin, "pct"), $"{AppContext.BaseDirectory}Fixtures/programs/silent.sh");
         Host = new Host(Directory, SearchPath);
     }
 

@@ -1,0 +1,2 @@
+#!/bin/sh
+# A command that succeeds and prints nothing.
