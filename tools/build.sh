@@ -4,6 +4,13 @@
 # One compiler process for all projects: a clean build takes a quarter of the time. It is ended with the script.
 build_options=(--configuration Release --nologo -p:UseSharedCompilation=true)
 
+# compile WORD...: dotnet, for a build. Compilers make much garbage and end soon, so it is collected seldom and by one thread.
+# Only code that is called very often is worth compiling a second time. Programs that are tested do not get these settings.
+compile() {
+    DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x10000000 \
+        DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=0x400 dotnet "$@" "${build_options[@]}"
+}
+
 # build_projects PROJECT_FILE...: builds them and what they need in one go. Analyzers are for lint.
 build_projects() {
     local list
@@ -17,9 +24,19 @@ build_projects() {
 publish() { quiet_build publish "src/$1" "${checked[@]}" --self-contained --output "${@:2}"; }
 
 # publish_built PROJECT: the same for this machine, in artifacts, without compiling again what is built.
-publish_built() { quiet_build publish "src/$1" "${checked[@]}" -p:PublishBuilt="$1" --output "artifacts/${1,,}"; }
+# No test reads the symbols of a native program. The SDK leaves them out only when the command line says so.
+publish_built() {
+    quiet_build publish "src/$1" "${checked[@]}" -p:PublishBuilt="$1" -p:NativeDebugSymbols=false --output "artifacts/${1,,}"
+}
 
 build_server() { publish_built Api; }
+
+# Gives the server our libraries that were just compiled beforehand for nannyctl. They would come out the same, byte for byte.
+share_compiled_libraries() {
+    local compiled=obj/Release/net10.0/R2R
+    mkdir -p "src/Api/$compiled"
+    cp -pu "src/Ctl/$compiled"/NannyOrleans.*.dll "src/Api/$compiled"
+}
 
 # A silo as it is built, with what of it is the same in the server from there, where it was compiled beforehand.
 build_silo() {
@@ -57,7 +74,7 @@ build_agent() {
 # Says nothing but what went wrong.
 quiet_build() {
     local output
-    output=$(dotnet "$@" "${build_options[@]}" --verbosity quiet 2>&1) || stop "$output"
+    output=$(compile "$@" --verbosity quiet 2>&1) || stop "$output"
 }
 
 # `./nanny lint` runs the analyzers. It compiles again what was built without them.

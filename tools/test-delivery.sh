@@ -10,7 +10,7 @@ test_agent() {
         return
     fi
     rm -rf artifacts/agent
-    if ! dotnet publish src/Agent "${build_options[@]}" "${checked[@]}" -p:PublishBuilt=Agent --output artifacts/agent >"$log" 2>&1; then
+    if ! compile publish src/Agent "${checked[@]}" -p:PublishBuilt=Agent -p:NativeDebugSymbols=false --output artifacts/agent >"$log" 2>&1; then
         cat "$log"
         failed=$((failed + 1))
         return

@@ -6,7 +6,8 @@
 # Demo is no folder of tests: see test_demo.
 queue=(EndToEnd Architecture Protocol Domain Scenarios Grains Dashboard Scripts Api Silo Demo Agent Deploy Chaos Lab)
 # Those that start none of our programs. They begin while the programs are still being published.
-early_projects=(Architecture Protocol Domain Scenarios Grains)
+# Grains waits much, so it runs while the compilers keep both cores busy.
+early_projects=(Architecture Protocol Grains Domain Scenarios)
 # Those that have quick tests, in the order of --quick, and the one that has long tests alone.
 quick_projects=(Scenarios Grains Agent Silo Domain Api Protocol Architecture Lab)
 long_project=Chaos
@@ -193,6 +194,7 @@ publish_test_programs() {
     # Much of these two takes one core, so they come while other work is left for the second.
     publish_built Ctl
     if is_whole_run; then test_agent; else build_agent; fi
+    share_compiled_libraries
     build_server
     build_silo
     wait "$lab_build"
@@ -225,6 +227,8 @@ run_tests() {
     # A server that lives for a minute spends half of its processor time on compiling again what is called often. The explorations gain by
     # that, and by collecting garbage less often.
     if [[ $1 == Domain ]]; then export DOTNET_GCgen0size=0x4000000; else export DOTNET_TC_CallCounting=0; fi
+    # A server makes over a thousand small methods at its start. In a short run, optimizing them takes more time than it saves.
+    if [[ $size == usual && " ${early_projects[*]} " != *" $1 "* ]]; then export DOTNET_JITMinOpts=1; fi
     { "$program" --list-tests "${chosen[@]}" || true; } | sed -n 's/.*found \([0-9]*\) test.*/\1/p' >"$files.total"
     # The program itself: what `dotnet test` does around it costs as much as a small project's tests.
     # In a session of its own, which is what Linux gives a share of the processor to.
