@@ -2,6 +2,7 @@
 # build-release.sh COMMIT: builds the server, the agent and nannyctl of an earlier release, once, and prints the folder that has them.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+. tools/build.sh
 commit=${1:?usage: build-release.sh COMMIT}
 built=$PWD/artifacts/releases/$commit
 
@@ -18,11 +19,12 @@ if [[ ! -d $built/Ctl ]]; then
 
     # Outside this repository, whose settings would otherwise apply to that build.
     work=$(mktemp -d)
-    trap 'rm -rf "$work"' EXIT
+    trap 'rm -rf "$work"; end_compiler' EXIT
     git archive "$commit" | tar -x -C "$work"
     mkdir "$work/built"
     for project in Api Agent Ctl; do
-        (cd "$work" && dotnet build "src/$project" --configuration Release -p:RunAnalyzers=false --disable-build-servers >&2)
+        # The compiler outlives a build, so it must not get the lock.
+        (cd "$work" && compile build "src/$project" "${checked[@]}" -nodeReuse:false >&2 9>&-)
         cp -r "$work/src/$project/bin/Release/net10.0" "$work/built/$project"
     done
 

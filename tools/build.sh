@@ -8,7 +8,7 @@ build_options=(--configuration Release --nologo -p:UseSharedCompilation=true)
 # Only code that is called very often is worth compiling a second time. Programs that are tested do not get these settings.
 compile() {
     DOTNET_gcServer=0 DOTNET_gcConcurrent=0 DOTNET_GCgen0size=0x10000000 \
-        DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=0x400 dotnet "$@" "${build_options[@]}"
+        DOTNET_TieredPGO=0 DOTNET_TC_CallCounting=1 DOTNET_TC_CallCountThreshold=0x400 dotnet "$@" "${build_options[@]}"
 }
 
 # build_projects PROJECT_FILE...: builds them and what they need in one go. Analyzers are for lint.
