@@ -224,16 +224,29 @@ run_tests() {
     # The long tests of EndToEnd boot dozens of containers. With four labs at a time, waits reach their limits on two cores.
     if [[ $size == long && $1 == EndToEnd ]]; then chosen+=(--max-threads 2); fi
     if [[ -n $filter ]]; then chosen+=(--filter-method "*$filter*"); fi
-    # A server that lives for a minute spends half of its processor time on compiling again what is called often. The explorations gain by
-    # that, and by collecting garbage less often.
-    if [[ $1 == Domain ]]; then export DOTNET_GCgen0size=0x4000000; else export DOTNET_TC_CallCounting=0; fi
-    # A server makes over a thousand small methods at its start. In a short run, optimizing them takes more time than it saves.
-    if [[ $size == usual && " ${early_projects[*]} " != *" $1 "* ]]; then export DOTNET_JITMinOpts=1; fi
+    tune_runtime "$1"
     { "$program" --list-tests "${chosen[@]}" || true; } | sed -n 's/.*found \([0-9]*\) test.*/\1/p' >"$files.total"
     # The program itself: what `dotnet test` does around it costs as much as a small project's tests.
     # In a session of its own, which is what Linux gives a share of the processor to.
     setsid timeout -k 30 "$limit" "$program" "${chosen[@]}" --progress off --ansi off --show-test-results all \
         --show-stdout Failed --show-stderr Failed --show-slowest-tests 10 >"$files.log" 2>&1
+}
+
+# tune_runtime PROJECT: says how much .NET optimizes for its tests, and for the programs that they start.
+tune_runtime() {
+    if [[ $1 == Domain ]]; then
+        # The explorations gain by optimized code, and by collecting garbage less often.
+        export DOTNET_GCgen0size=0x4000000
+    elif [[ $size == long && $1 == @(Scenarios|Dashboard) ]]; then
+        # Months of a fleet's clock, and ten thousand machines: code that is called very often is compiled again.
+        export DOTNET_TC_CallCountThreshold=0x2000
+    else
+        # A server that lives for a minute would spend half of its processor time on compiling again.
+        export DOTNET_TC_CallCounting=0
+    fi
+
+    # A server makes over a thousand small methods at its start. In a short run, optimizing them takes more time than it saves.
+    if [[ $size == usual && " ${early_projects[*]} " != *" $1 "* ]]; then export DOTNET_JITMinOpts=1; fi
 }
 
 # show_progress PID...: until the rows have ended, says how far each running project is, and names a test as soon as it fails.

@@ -21,7 +21,10 @@ public sealed class GuestLabUsers : ICollectionFixture<GuestLab>;
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
-        [nameof(CampaignFaultTests), nameof(Cluster), nameof(PackageTests), nameof(ProtectionLab), nameof(GuestLab)];
+    [
+        nameof(UnattendedYearTests), nameof(CampaignFaultTests), nameof(Cluster), nameof(PackageTests), nameof(ProtectionLab),
+        nameof(GuestLab),
+    ];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
         where T : ITestCollection => [.. testCollections.OrderBy(collection => Rank(collection.TestCollectionDisplayName))];

@@ -5,6 +5,7 @@ namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary><c>./nanny bench unattended</c> with a year of a few weeks, which has each kind of event.</summary>
 [Long]
+[Collection(nameof(UnattendedYearTests))]
 public sealed class UnattendedYearTests
 {
     [Fact]
