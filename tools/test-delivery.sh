@@ -10,7 +10,8 @@ test_agent() {
         return
     fi
     rm -rf artifacts/agent
-    if ! compile publish src/Agent "${checked[@]}" -p:PublishBuilt=Agent -p:NativeDebugSymbols=false --output artifacts/agent >"$log" 2>&1; then
+    if ! compile publish src/Agent "${checked[@]}" -p:PublishBuilt=Agent -p:NativeDebugSymbols=false \
+        --output artifacts/agent >"$log" 2>&1; then
         cat "$log"
         failed=$((failed + 1))
         return
