@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
@@ -30,20 +29,18 @@ public sealed class CalendarConflictTests
     [InlineData(true)]
     public void Ten_times_the_hourly_schedules_take_about_ten_times_as_long(bool shareOneGuest)
     {
-        var few = Fastest(20);
-        var many = Fastest(200);
-        TestContext.Current.TestOutputHelper!.WriteLine($"20: {few.TotalMilliseconds:F0} ms, 200: {many.TotalMilliseconds:F0} ms");
+        var ratio = Cost.Ratio(() => MakeCalendars(schedulesInEach: 200), baseline: () => MakeCalendars(schedulesInEach: 20));
 
-        Assert.InRange(many / few, 0, 40);
+        // One large calendar against ten small ones. Comparing each schedule with each other would give 10.
+        Assert.InRange(ratio, 0, 4);
 
-        TimeSpan Fastest(int count) => Enumerable.Range(0, 5).Min(_ => Time(count));
-
-        TimeSpan Time(int count)
+        void MakeCalendars(int schedulesInEach)
         {
-            var all = Enumerable.Range(0, count).Select(number => Of($"s{number}", "0 * * * *", shareOneGuest ? "web" : $"g{number}"));
-            var watch = Stopwatch.StartNew();
-            Assert.Equal(count * 719, Preview.Until([.. all], Some.Noon.AddDays(30)).ToArray().Length);
-            return watch.Elapsed;
+            var all = Enumerable.Range(0, 200).Select(number => Of($"s{number}", "0 * * * *", shareOneGuest ? "web" : $"g{number}"));
+            foreach (var schedules in all.Chunk(schedulesInEach))
+            {
+                Assert.Equal(schedulesInEach * 719, Preview.Until(schedules, Some.Noon.AddDays(30)).ToArray().Length);
+            }
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
@@ -38,20 +37,16 @@ public sealed class CalendarFreezeTests
     [Fact]
     public void A_hundred_times_the_frozen_periods_take_about_as_long()
     {
-        Assert.InRange(Fastest(20_000) / Fastest(200), 0, 5);
+        Assert.InRange(Cost.Ratio(() => MakeCalendarWithPeriods(20_000), baseline: () => MakeCalendarWithPeriods(200)), 0, 5);
 
-        static TimeSpan Fastest(int periods) => Enumerable.Range(0, 5).Min(_ => Time(periods));
-
-        static TimeSpan Time(int count)
+        static void MakeCalendarWithPeriods(int count)
         {
             var step = TimeSpan.FromDays(30) / count;
             var periods = Enumerable.Range(0, count)
                 .Select(number => new Period(Some.Noon + (number * step), Some.Noon + ((number + 1) * step)));
             var book = new ScheduleBook { Freezes = [new("many", [.. periods])] };
             Preview[] all = [.. Enumerable.Range(0, 100).Select(_ => Hourly(book, TimeSpan.FromMinutes(30)))];
-            var watch = Stopwatch.StartNew();
             Assert.Equal(100 * 719, Preview.Until(all, Some.Noon.AddDays(30)).Count(run => run.Freeze is not null));
-            return watch.Elapsed;
         }
     }
 
