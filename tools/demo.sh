@@ -12,6 +12,12 @@ demo_command() {
     if lab_is_native; then lab=(artifacts/lab/nanny-lab); else lab=(src/Lab/bin/Release/net10.0/nanny-lab); fi
     agent=("$PWD/src/Agent/bin/Release/net10.0/nannyagent")
     ctl=(src/Ctl/bin/Release/net10.0/nannyctl)
+    api=src/Api/bin/Release/net10.0/nanny-api
+    if [[ -n ${NANNY_DEMO_PROGRAMS:-} ]]; then
+        agent=("$NANNY_DEMO_PROGRAMS/agent/nannyagent")
+        ctl=("$NANNY_DEMO_PROGRAMS/ctl/nannyctl")
+        api=$NANNY_DEMO_PROGRAMS/api/nanny-api
+    fi
     local began=$SECONDS
 
     need_sdk
@@ -107,8 +113,7 @@ demo_server() {
     local port=8090
     while (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do port=$((port + 1)); done
     url=http://127.0.0.1:$port
-    demo_start server env NANNY_urls="$url" NANNY_Silo__Port=0 NANNY_Silo__DataDirectory="$demo/server/data" \
-        src/Api/bin/Release/net10.0/nanny-api
+    demo_start server env NANNY_urls="$url" NANNY_Silo__Port=0 NANNY_Silo__DataDirectory="$demo/server/data" "$api"
     wait_for 60 "the server to answer at $url (see $demo/server.log)" demo_answers
     password=$(sed -n "s/^First administrator: .*password '\([^']*\)'.*/\1/p" "$demo/server.log")
     token=$(curl -sf "$url/connect/token" -d grant_type=password -d client_id=nanny-cli -d scope=api \

@@ -33,7 +33,10 @@ test_demo() {
     export NANNY_DEMO_DIR NANNY_DEMO_BUILT=yes # other tests are running the programs now
     NANNY_DEMO_DIR=$(mktemp -d "$TMPDIR/demo-XXXXXX") # not the one a person may have running
     chmod 755 "$NANNY_DEMO_DIR" # where guests are simulated, they run as nobody
-    CI='' ./nanny demo >"$log-shown.txt" 2>&1 || code=$?
+    # Published programs take less processor time. A long run tries the built ones, as a person does.
+    local programs=''
+    if [[ $size == usual ]] && can_be_native; then programs=${NANNY_TEST_PROGRAMS:-}; fi
+    CI='' NANNY_DEMO_PROGRAMS=$programs ./nanny demo >"$log-shown.txt" 2>&1 || code=$?
 
     # The transcript is that of --exit, which differs in its last line alone.
     if [[ $EUID -ne 0 && $code -eq 0 ]]; then
