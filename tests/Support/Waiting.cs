@@ -8,7 +8,7 @@ internal static class Waiting
 
     // Each question takes processor time from what is waited for, and may start a process: a long wait asks less often.
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(TestSize.Of(usual: 400, whenLong: 200));
 
     public static async Task<T> Within<T>(this Task<T> task, string waitedFor)
     {
