@@ -19,6 +19,7 @@ internal static class CampaignStream
         var (orchestrator, campaigns) = (grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value), grains.GetGrain<ICampaignsGrain>(0));
         var events = new EventStream(http);
         long version = 0;
+        var eventsOfLastStatus = 0;
         try
         {
             while (!http.RequestAborted.IsCancellationRequested)
@@ -40,8 +41,12 @@ internal static class CampaignStream
 
                 var over = page.Campaign.Id != id || (page.Campaign.IsOver && page.Campaign.Events <= after);
                 var campaign = page.Campaign.Id == id ? page.Campaign : await campaigns.Find(cluster, id);
-                if ((told > 0 || over || seen is 0) && campaign is not null)
+
+                // History is read after the page. So the round before may have sent this page's events, with an older status.
+                var isStatusOld = page.Campaign.Events > eventsOfLastStatus;
+                if ((told > 0 || isStatusOld || over || seen is 0) && campaign is not null)
                 {
+                    eventsOfLastStatus = campaign.Events;
                     var state = JsonSerializer.Serialize(CampaignView.Of(cluster, campaign), Json);
                     await (over ? events.End($"{after}", state) : events.Send($"{after}", "status", state));
                 }
