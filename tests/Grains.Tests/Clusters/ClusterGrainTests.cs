@@ -231,8 +231,8 @@ public sealed class ClusterGrainTests(SiloCluster silo)
 
         // The timer for the first finds both silent.
         await Cluster.RecordMetrics(pve3, Some.Metrics(intervalSeconds: 5));
+        await Waiting.Until(() => Cluster.View([]), view => view.Nodes[2].Status is NodeStatus.Online, "the sample of pve3");
         await Cluster.RecordMetrics(Some.Pve1, Some.Metrics(intervalSeconds: 1));
-        await Cluster.Overview();
         silo.Clock.Shift += TimeSpan.FromSeconds(16);
 
         Assert.True((await other.NextAsk()).HostOnly);
