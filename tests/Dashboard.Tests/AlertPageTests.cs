@@ -61,6 +61,7 @@ public sealed class AlertPageTests(Installation installation)
     }
 
     [Fact]
+    [Long] // FirstRunTests connects mail in every run
     public async Task Ntfy_and_mail_are_connected_from_the_first_page_and_an_alert_is_seen_and_muted()
     {
         Installation.Need();

@@ -6,8 +6,7 @@ namespace NannyOrleans.Dashboard.Tests;
 public sealed class DashboardPageTests(Installation installation, KeptTabs tabs) : IClassFixture<KeptTabs>
 {
     // Without --long axe checks only these pages. The others are opened, and their width is checked.
-    private static readonly string[] AlwaysInspected =
-        ["signin", "device", "fleet", "updates", "guest", "operation", "campaign-new", "calendar", "settings"];
+    private static readonly string[] AlwaysInspected = ["signin", "fleet", "updates", "campaign-new"];
 
     public static TheoryData<string> Pages => [.. DashboardPages.All.Select(page => page.Name)];
 

@@ -68,9 +68,9 @@ public sealed class DeviceTests(Installation installation)
     });
 
     [Theory]
-    [InlineData("<script>document.title = 'mine'</script>")]
+    [InlineData("<script>document.title = 'mine'</script>", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("\"><img src=x onerror=\"document.title = 'mine'\">")]
-    [InlineData("<meta http-equiv=refresh content=0;url=http://127.0.0.2/>")]
+    [InlineData("<meta http-equiv=refresh content=0;url=http://127.0.0.2/>", Traits = [TestSize.Trait, TestSize.Long])]
     public Task A_host_names_itself_as_it_likes_and_the_page_shows_that_as_text(string hostname) => installation.Browse(Look.NarrowPhone, async tab =>
     {
         await tab.VisitStill($"/device?user_code={await installation.AskForCode(hostname)}");

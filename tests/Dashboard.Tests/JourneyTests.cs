@@ -222,6 +222,7 @@ public sealed class JourneyTests(Installation installation)
     });
 
     [Fact]
+    [Long] // another journey steers a campaign from its page in every run
     public Task A_reboot_that_is_approved_on_the_campaigns_page_happens_and_its_end_is_seen_without_a_reload() => installation.Browse(Look.Moving, Person.Approver, async tab =>
     {
         var boot = await installation.Lab.BootId("pve2");
@@ -319,8 +320,8 @@ public sealed class JourneyTests(Installation installation)
 
     [Theory]
     [InlineData("cache-server", "cache-server")] // a name
-    [InlineData("105", "proxy-server")] // a number
-    [InlineData("10.99.0.104", "dns-server")] // an address
+    [InlineData("105", "proxy-server", Traits = [TestSize.Trait, TestSize.Long])] // a number
+    [InlineData("10.99.0.104", "dns-server", Traits = [TestSize.Trait, TestSize.Long])] // an address
     [InlineData("it's \\ \"quoted\" 'twice'", null)] // nothing, and no error
     public Task Anything_is_found_by_a_part_of_it(string typed, string? found) => installation.Browse(Look.Moving, Person.Viewer, async tab =>
     {

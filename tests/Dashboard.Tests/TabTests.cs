@@ -69,6 +69,7 @@ public sealed class TabTests(Installation installation)
     public static TheoryData<string> People => [Person.Administrator.Name, .. Person.Others.Select(one => one.Name)];
 
     [Theory]
+    [Long] // the journeys sign in, too
     [MemberData(nameof(People))]
     public Task Everybody_can_sign_in(string name) => installation.Browse(Look.Light, Person.Others.Append(Person.Administrator).Single(one => one.Name == name), async tab =>
     {

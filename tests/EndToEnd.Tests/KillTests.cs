@@ -12,7 +12,8 @@ public sealed class KillTests(Cluster cluster)
     private const string MuchOutput = "i=0; while [ $i -lt 4000 ]; do echo \"line $i of very much output of a package's own\"; i=$((i+1)); done; echo 'the last line'";
 
     [Theory]
-    [InlineData("agent", "accepted")] // in the journal, acknowledged, and waiting for the container's lock
+    [InlineData("agent", "accepted",
+        Traits = [TestSize.Trait, TestSize.Long])] // in the journal, acknowledged, and waiting for the container's lock
     [InlineData("agent", "unpack")]   // dpkg is in the middle of the package
     [InlineData("agent", "ended")]    // the end is in the journal, and there was no connection to say it on
     [InlineData("server", "download", Traits = [TestSize.Trait, TestSize.Long])] // half of the package's bytes have come

@@ -20,8 +20,7 @@ public sealed class UnprivilegedTests(Cluster cluster)
         [503] = ("pacman", "Arch Linux", null),
     };
 
-    // FamilyBatchTests patches all families in each run.
-    private static readonly int[] Tried = TestSize.Of<int[]>(usual: [500], whenLong: [.. Guests.Keys]);
+    private static readonly int[] Tried = [.. Guests.Keys];
 
     /// <summary>What the container's own package manager has.</summary>
     private const string Versions = """
@@ -35,6 +34,7 @@ public sealed class UnprivilegedTests(Cluster cluster)
         ["node", "status", "template", "lock", "exec-as-root", "os", "package-manager", "package-sources", "package-database"];
 
     [Fact]
+    [Long] // PackageTests updates unprivileged containers from this unit in every run
     public async Task The_shipped_unit_patches_unprivileged_containers()
     {
         Cluster.NeedContainers();

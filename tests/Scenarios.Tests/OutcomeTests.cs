@@ -51,8 +51,8 @@ public sealed class OutcomeTests : IAsyncLifetime
     private JobId? update;
     private bool hasShop;
 
-    public static TheoryData<string, GuestType> Rows =>
-        new MatrixTheoryData<string, GuestType>(Cells.Skip(1).Select(row => row[0]), [GuestType.Lxc, GuestType.Qemu]);
+    public static TheoryData<string, GuestType> Rows(GuestType type) =>
+        new MatrixTheoryData<string, GuestType>(Cells.Skip(1).Select(row => row[0]), [type]);
 
     private static string[][] Cells => [.. Table.Split('\n').Select(line => line.Split('|', StringSplitOptions.TrimEntries))];
 
@@ -72,7 +72,8 @@ public sealed class OutcomeTests : IAsyncLifetime
     }
 
     [Theory]
-    [MemberData(nameof(Rows))]
+    [MemberData(nameof(Rows), GuestType.Lxc)]
+    [MemberData(nameof(Rows), GuestType.Qemu)]
     public async Task Group_run_alert_ring_and_report_follow_the_ledger(string row, GuestType type)
     {
         await Build(row, type);
@@ -109,7 +110,8 @@ public sealed class OutcomeTests : IAsyncLifetime
     }
 
     [Theory]
-    [MemberData(nameof(Rows))]
+    [MemberData(nameof(Rows), GuestType.Lxc)]
+    [MemberData(nameof(Rows), GuestType.Qemu, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_rolling_update_follows_the_ledger(string row, GuestType type)
     {
         await Build(row, type);

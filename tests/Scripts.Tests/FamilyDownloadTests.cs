@@ -49,7 +49,7 @@ public sealed class FamilyDownloadTests(FamilyLab lab)
 
     [Theory]
     [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("zypper")]
+    [InlineData("zypper", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("pacman")]
     public async Task The_installation_after_a_download_needs_no_package_of_the_mirror(string family)
     {

@@ -228,7 +228,7 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
 
     [Theory]
     [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("zypper")]
+    [InlineData("zypper", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("pacman")]
     public async Task Told_to_stop_it_lets_the_package_manager_end_what_it_has_begun(string family)
     {

@@ -18,7 +18,9 @@ public sealed class FamilyTroubleTests(FamilyLab lab)
     }
 
     [Theory]
-    [MemberData(nameof(Families))]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("zypper", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("pacman")]
     public async Task A_full_temporary_directory_is_said_and_hides_no_update(string family)
     {
         var container = await lab.Container(family);
@@ -27,7 +29,7 @@ public sealed class FamilyTroubleTests(FamilyLab lab)
 
     [Theory]
     [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("zypper")]
+    [InlineData("zypper", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("pacman")]
     public async Task A_temporary_directory_that_fills_up_on_the_way_is_said_and_hides_no_update(string family)
     {
@@ -45,7 +47,9 @@ public sealed class FamilyTroubleTests(FamilyLab lab)
     }
 
     [Theory]
-    [MemberData(nameof(Families))]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("zypper", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("pacman")]
     public async Task A_disk_that_cannot_be_written_is_said_before_anybody_relies_on_a_plan(string family)
     {
         var container = await lab.Container(family);

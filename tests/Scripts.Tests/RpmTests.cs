@@ -69,7 +69,7 @@ public sealed class RpmTests(FamilyLab lab)
 
     [Theory]
     [InlineData("dnf")]
-    [InlineData("zypper")]
+    [InlineData("zypper", Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_rings_version_is_installed_though_there_is_a_newer_one(string family)
     {
         var container = await lab.Container(family);
@@ -192,7 +192,7 @@ public sealed class RpmTests(FamilyLab lab)
     }
 
     [Theory]
-    [InlineData("dnf")]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("zypper")]
     public async Task A_question_that_rpm_does_not_answer_is_no_damaged_database(string family)
     {
@@ -235,7 +235,7 @@ public sealed class RpmTests(FamilyLab lab)
     }
 
     [Theory]
-    [InlineData("")]
+    [InlineData("", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("<reboot_suggested>True</reboot_suggested>")] // zypper's code for a restart hides the one for more to come
     public async Task What_zypper_installs_after_itself_is_in_the_plan_and_nothing_else_is_installed(string also)
     {
@@ -279,8 +279,10 @@ public sealed class RpmTests(FamilyLab lab)
     [Theory]
     [InlineData("dnf", "touch /run/ostree-booted; install -m 755 /dev/null /usr/bin/rpm-ostree", "rpm-ostree upgrade")]
     [InlineData("pacman", "sed -i s/^ID=.*/ID=steamos/ /etc/os-release", "steamos-update")]
-    [InlineData("zypper", "sed -i s/^ID=.*/ID=opensuse-microos/ /etc/os-release", "transactional-update")]
-    [InlineData("dnf", "mount --bind /usr /usr; mount -o remount,bind,ro /usr", "bootc upgrade", "bootc")]
+    [InlineData("zypper", "sed -i s/^ID=.*/ID=opensuse-microos/ /etc/os-release", "transactional-update",
+        Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("dnf", "mount --bind /usr /usr; mount -o remount,bind,ro /usr", "bootc upgrade", "bootc",
+        Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("zypper", "mount -t tmpfs tmpfs /tmp; mount -o remount,bind,ro /", "transactional-update", "transactional-update")]
     public async Task A_system_that_is_an_image_is_left_alone_and_what_updates_it_is_named(
         string family, string image, string updater, string? command = null)

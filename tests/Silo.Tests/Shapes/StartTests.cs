@@ -88,7 +88,9 @@ public sealed class StartTests : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Databases))]
+    [InlineData("Api", "grains.db")]
+    [InlineData("Api", "history.db", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("Api", "accounts.db", Traits = [TestSize.Trait, TestSize.Long])]
     [MemberData(nameof(DatabasesOfSilo), Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_read_only_database_is_named(string program, string file)
     {
