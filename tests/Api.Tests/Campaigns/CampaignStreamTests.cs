@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text;
 using Microsoft.AspNetCore.Http;
@@ -30,6 +31,7 @@ public sealed class CampaignStreamTests
     }
 
     /// <summary>An orchestrator that gives these pages, and a history that has one event from the start.</summary>
+    [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
     internal class PlayedGrains : DispatchProxy
     {
         public Queue<CampaignPage> Pages { get; set; } = [];
