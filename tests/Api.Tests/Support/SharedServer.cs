@@ -41,7 +41,10 @@ public sealed class SharedServer : IAsyncLifetime
             return;
         }
 
-        Server = await ServerProcess.Start(data.Path, Password, more: OtherProvider.Settings(Provider));
+        // Hundreds of people sign in here. With the real number of rounds, their hashes take a fifth of this server's processor time.
+        var cheapHashes = $"{BuiltProgram.Repository}/tests/CheapHashes/{BuiltProgram.Output}NannyOrleans.CheapHashes.dll";
+        var hooks = TestSize.Of<(string, string)[]>(usual: [("DOTNET_STARTUP_HOOKS", cheapHashes)], whenLong: []);
+        Server = await ServerProcess.Start(data.Path, Password, more: [.. OtherProvider.Settings(Provider), .. hooks]);
         Anonymous = new(Server.Url);
         Admin = await Anonymous.SignIn("admin", Password);
         Document = (await Admin.Get("/openapi/v1.json")).Is(200);
