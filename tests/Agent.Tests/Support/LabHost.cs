@@ -23,7 +23,6 @@ public sealed class LabHost : IDisposable
         System.IO.Directory.CreateDirectory(Path.Combine(Directory, "etc/pve/nodes/pve1/lxc"));
         System.IO.Directory.CreateDirectory(Path.Combine(Directory, "etc/pve/nodes/pve1/qemu-server"));
 
-        // Links: writing a command takes a process, and there are hosts by the thousand.
         System.IO.Directory.CreateDirectory(Bin);
         File.CreateSymbolicLink(Path.Combine(Bin, "pveversion"), $"{AppContext.BaseDirectory}Fixtures/programs/pveversion.sh");
         File.CreateSymbolicLink(Path.Combine(Bin, "qm"), $"{AppContext.BaseDirectory}Fixtures/programs/silent.sh");
