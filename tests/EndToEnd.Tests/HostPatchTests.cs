@@ -42,13 +42,15 @@ public sealed class HostPatchTests(Cluster cluster)
         Assert.True(At(guest, "started_at") >= At(apply, "completed_at"), $"the guest's job started beside the host's: {guest}");
         await Discovered(Host, row => (bool?)row["reboot_required"] is true, "to need a restart");
 
+        // Before the restart, which would end the lab's apt in the middle of its count.
+        await Discovered(Host, row => (int?)row["pending_updates"] is 0, "to have no updates pending");
+
         var boot = await cluster.Lab.BootId(Host);
         var reboot = await Restart(Host);
         Assert.True((string?)reboot["status"] is "completed", reboot.ToJsonString());
         Assert.NotEqual(boot, await cluster.Lab.BootId(Host));
         Assert.Equal($"{Kernel}\n", await cluster.Lab.InHost(Host, "uname -r"));
         await Discovered(Host, row => (bool?)row["reboot_required"] is false, "to need no restart");
-        await Discovered(Host, row => (int?)row["pending_updates"] is 0, "to have no updates pending");
         Assert.Equal(0, (int?)(await Succeeds(Host, "dry-run"))["total_count"]);
         await Row("lxc-101", row => (string?)row["status"] is "running", "to run again");
     }
