@@ -8,7 +8,12 @@ public sealed class DashboardPageTests(Installation installation, KeptTabs tabs)
     // Without --long axe checks only these pages. The others are opened, and their width is checked.
     private static readonly string[] AlwaysInspected = ["signin", "fleet", "updates", "campaign-new"];
 
-    public static TheoryData<string> Pages => [.. DashboardPages.All.Select(page => page.Name)];
+    // Without --long these are left to the journeys and the other tests that open them.
+    private static readonly string[] OpenedElsewhere =
+        ["device", "device-done", "topology", "guest", "guests", "search", "operation", "campaigns", "agents", "account"];
+
+    public static TheoryData<string> Pages =>
+        [.. DashboardPages.All.Select(page => page.Name).Except(TestSize.Of(usual: OpenedElsewhere, whenLong: []))];
 
     // One visit for all looks: to come anew each time is what takes long.
     [Theory]

@@ -15,7 +15,7 @@ internal sealed record DashboardPage(string Name, Func<Installation, Task<string
     public bool IsForPhones { get; init; }
 }
 
-/// <summary>All pages there are. Each is opened in one look, and with <c>--long</c> checked in all.</summary>
+/// <summary>All pages there are. With <c>--long</c> each is checked in all looks.</summary>
 internal static class DashboardPages
 {
     public static readonly IReadOnlyList<DashboardPage> All =

@@ -56,6 +56,7 @@ public sealed class HostPatchTests(Cluster cluster)
     }
 
     [Fact]
+    [Long] // AptSourceTests has the same refusal
     public async Task An_enterprise_repository_without_a_subscription_is_told_as_that_and_never_as_no_updates()
     {
         Cluster.NeedContainers();
@@ -83,6 +84,7 @@ public sealed class HostPatchTests(Cluster cluster)
     }
 
     [Fact]
+    [Long] // AptTroubleTests has the limit, and the test above a host that waits
     public async Task A_lock_that_is_not_given_back_ends_the_job_at_its_limit_and_nothing_is_installed()
     {
         Cluster.NeedContainers();

@@ -7,6 +7,7 @@ namespace NannyOrleans.EndToEnd.Tests;
 public sealed class ThroughProxmoxTests
 {
     [Fact]
+    [Long] // a lab and a server of its own; RefusedMessageTests mails through a played host
     public async Task A_new_guest_and_who_deleted_one_are_mailed_to_root_of_a_host()
     {
         Cluster.NeedContainers();

@@ -51,8 +51,12 @@ public sealed class OutcomeTests : IAsyncLifetime
     private JobId? update;
     private bool hasShop;
 
-    public static TheoryData<string, GuestType> Rows(GuestType type) =>
-        new MatrixTheoryData<string, GuestType>(Cells.Skip(1).Select(row => row[0]), [type]);
+    public static TheoryData<string, GuestType> Rows(GuestType type)
+    {
+        string[] all = [.. Cells.Skip(1).Select(row => row[0])];
+        var ofVm = TestSize.Of(usual: ["worse", "rolled back by hand"], whenLong: all);
+        return new MatrixTheoryData<string, GuestType>(type is GuestType.Qemu ? ofVm : all, [type]);
+    }
 
     private static string[][] Cells => [.. Table.Split('\n').Select(line => line.Split('|', StringSplitOptions.TrimEntries))];
 

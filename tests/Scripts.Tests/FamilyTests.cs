@@ -28,7 +28,9 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
     }
 
     [Theory]
-    [MemberData(nameof(Families))]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("zypper", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("pacman")]
     public async Task An_apply_installs_all_but_the_excluded_and_a_second_one_has_nothing_to_do(string family)
     {
         var container = await lab.Container(family);
@@ -74,7 +76,9 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
     }
 
     [Theory]
-    [MemberData(nameof(Families))]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("zypper")]
+    [InlineData("pacman")]
     public async Task A_pinned_plan_is_carried_out_only_as_long_as_it_is_the_plan(string family)
     {
         var container = await lab.Container(family);
@@ -204,7 +208,9 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
     }
 
     [Theory]
-    [MemberData(nameof(Families))]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("zypper")]
+    [InlineData("pacman")]
     public async Task A_repository_that_does_not_answer_is_an_error_and_never_zero_updates(string family)
     {
         var container = await lab.Container(family);

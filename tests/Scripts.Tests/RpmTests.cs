@@ -33,6 +33,7 @@ public sealed class RpmTests(FamilyLab lab)
     }
 
     [Fact]
+    [Long] // many runs of dnf; AptOptionTests has a newer kernel with apt
     public async Task A_machine_with_a_newer_kernel_wants_a_restart_and_one_whose_kernel_nobody_knows_cannot_tell()
     {
         var container = await lab.Container("dnf", isMachine: true);
@@ -221,6 +222,7 @@ public sealed class RpmTests(FamilyLab lab)
     }
 
     [Fact]
+    [Long] // FamilyTests has an ordinary security patch
     public async Task A_security_patch_that_wants_a_restart_is_no_less_a_security_patch()
     {
         var container = await lab.Container("zypper");

@@ -50,7 +50,7 @@ public sealed class ScriptShapeTests
     }
 
     [Theory] // A shell runs what it has read so far: a connection lost in the middle must not run half a script.
-    [InlineData(7)]
+    [InlineData(37)]
     [InlineData(1, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_script_cut_off_anywhere_does_nothing(int linesBetweenCuts)
     {

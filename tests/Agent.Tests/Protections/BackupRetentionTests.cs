@@ -51,7 +51,7 @@ public sealed class BackupRetentionTests : IDisposable
 
     [Theory]
     [InlineData("daily", 7, 4, 6)]
-    [InlineData("Sundays", 0, 8, 0)]
+    [InlineData("Sundays", 0, 8, 0, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task Half_a_year_of_our_backups_leaves_the_owner_every_backup_that_they_would_have_had(
         string schedule, int days, int weeks, int months)
     {

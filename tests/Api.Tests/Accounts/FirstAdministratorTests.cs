@@ -8,6 +8,7 @@ namespace NannyOrleans.Api.Tests.Accounts;
 public sealed partial class FirstAdministratorTests(SharedServer shared)
 {
     [Fact]
+    [Long] // two starts; PackageTests signs in with such a password
     public async Task Without_a_password_from_outside_one_is_made_and_said_once()
     {
         using var data = new DataDirectory();

@@ -15,6 +15,7 @@ namespace NannyOrleans.Api.Tests.Updates;
 public sealed class AddedSourceTests
 {
     [Fact]
+    [Long] // a server of its own; Scenarios has the same source
     public async Task The_source_of_the_tests_is_shown_by_its_words_and_held_by_its_spellings()
     {
         IReadOnlyList<string> exclusions = [];

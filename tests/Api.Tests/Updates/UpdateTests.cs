@@ -13,6 +13,7 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
     public void Dispose() => data.Dispose();
 
     [Fact]
+    [Long] // a server of its own; PackageTests waits for the same first check
     public async Task A_new_container_is_looked_at_by_itself_and_what_it_lacks_is_listed_until_it_is_installed()
     {
         await using var server = await ServerProcess.Start(data.Path, SharedServer.Password, more: ("NANNY_Silo__UpdateChecks", "daily"));

@@ -58,6 +58,8 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["a guest is refused by one node and goes to the other"] = Outside with { Ceph = true, Refused = 2 },
         ["HA cannot move a guest: its node is not taken down"] = Bound with { Faults = 1 },
         ["four nodes"] = new(4) { Faults = 1 },
+        ["a guest that HA ignores may go to one node, which refuses it"] = Outside with { Ha = true, Barred = 2, Refused = 4 },
+        ["HA takes a guest away and brings it home in its own time"] = Away,
         ["HA takes a guest away for good"] = Away with { HaGuest = HaGuest.MovesForGood },
     };
 
@@ -70,8 +72,6 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["OSDs come back late"] = new(2) { Faults = 0, Device = 1, Osds = CephUpdate.Reboot },
         ["OSDs run old code"] = new(2) { Faults = 0, Device = 1, Osds = CephUpdate.OldCode, Guest = true },
         ["kernels are pinned for one boot"] = new(3) { Faults = 0, PinnedOnce = true },
-        ["a guest that HA ignores may go to one node, which refuses it"] = Outside with { Ha = true, Barred = 2, Refused = 4 },
-        ["HA takes a guest away and brings it home in its own time"] = Away,
         ["HA cannot move a guest, as an agent knows that cannot ask"] = Bound with { Answers = false, Faults = 1 },
         ["HA cannot move a guest, and is to stop it"] = Bound with { Order = Away.Order with { HaPinned = HaPinned.Stop } },
         ["a person upgrades a node with HA or not"] = new(3) { Faults = 0, Ha = true, Releases = ByHand.Releases, Order = ByHand.Order },

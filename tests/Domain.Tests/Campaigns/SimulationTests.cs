@@ -8,7 +8,7 @@ namespace NannyOrleans.Domain.Tests.Campaigns;
 [NotQuick]
 public sealed class SimulationTests(ITestOutputHelper output)
 {
-    private static readonly int Seeds = TestSize.Of(usual: 60, whenLong: 1000);
+    private static readonly int Seeds = TestSize.Of(usual: 40, whenLong: 1000);
     private static readonly int MostNodes = TestSize.Of(usual: 10, whenLong: 32);
 
     [Fact]

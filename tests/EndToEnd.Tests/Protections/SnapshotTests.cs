@@ -7,7 +7,8 @@ public sealed class SnapshotTests(ProtectionLab lab)
     [InlineData("thin", "/srv,mp=/srv", "mp0 is a bind mount")]
     [InlineData("local", null, "storage local (dir) can't take snapshots of rootfs")]
     [InlineData("full", null, "storage full has 8 GiB free, and a snapshot needs 9 GiB", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("worn", null, "the metadata of thin pool worn is over 80 % full, or its size is unknown")]
+    [InlineData("worn", null, "the metadata of thin pool worn is over 80 % full, or its size is unknown",
+        Traits = [TestSize.Trait, TestSize.Long])]
     public async Task Without_its_snapshot_an_update_runs_only_if_that_is_allowed(string storage, string? mount, string reason)
     {
         var vmid = await lab.Guest(storage, breaks: null);

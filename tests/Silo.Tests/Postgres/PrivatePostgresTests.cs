@@ -41,6 +41,7 @@ public sealed class PrivatePostgresTests(SharedPostgres shared)
     }
 
     [Fact]
+    [Long] // DatabaseTroubleTests does the same to it
     public async Task Killed_stopped_and_frozen_it_comes_back_on_its_port_with_what_was_written()
     {
         Assert.SkipWhen(PrivatePostgres.WhyNot is not null, PrivatePostgres.WhyNot ?? "");

@@ -20,6 +20,7 @@ public sealed class SharedDatabaseTests(SharedPostgres postgres) : IDisposable
     public void Dispose() => keys.Dispose();
 
     [Fact]
+    [Long] // TwoServersTests also starts three processes on an empty database
     public async Task Servers_that_start_at_once_on_an_empty_database_all_come_up_and_make_one_administrator()
     {
         var database = await postgres.NewDatabase();

@@ -37,6 +37,7 @@ public sealed partial class FleetShapeTests : IDisposable
     }
 
     [Fact]
+    [Long] // three starts; SplitShapeTests has the two processes
     public async Task The_fleet_reads_alike_in_one_process_and_in_two()
     {
         string[] whole;

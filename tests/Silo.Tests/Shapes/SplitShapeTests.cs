@@ -106,6 +106,7 @@ public sealed class SplitShapeTests : IDisposable
     }
 
     [Fact]
+    [Long] // StartOrderTests stops a server that waits for its database
     public async Task An_api_that_waits_for_a_silo_can_be_stopped()
     {
         await using var api = StartApi();
