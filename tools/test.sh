@@ -213,7 +213,7 @@ run_row() {
     done
 }
 
-# Runs the tests of one project, built already. NAME.total says how many there are, NAME.log what came of each.
+# Runs the tests of one project, built already. NAME.log says what came of each, and in a long run NAME.total how many there are.
 run_tests() {
     local program=tests/$1.Tests/bin/Release/net10.0/NannyOrleans.$1.Tests files=$results/$1 chosen=() limit=1200
     case $size in
@@ -225,7 +225,9 @@ run_tests() {
     if [[ $size == long && $1 == EndToEnd ]]; then chosen+=(--max-threads 2); fi
     if [[ -n $filter ]]; then chosen+=(--filter-method "*$filter*"); fi
     tune_runtime "$1"
-    { "$program" --list-tests "${chosen[@]}" || true; } | sed -n 's/.*found \([0-9]*\) test.*/\1/p' >"$files.total"
+    if [[ $size == long ]]; then # counting takes a start of its own
+        { "$program" --list-tests "${chosen[@]}" || true; } | sed -n 's/.*found \([0-9]*\) test.*/\1/p' >"$files.total"
+    fi
     # The program itself: what `dotnet test` does around it costs as much as a small project's tests.
     # In a session of its own, which is what Linux gives a share of the processor to.
     setsid timeout -k 30 "$limit" "$program" "${chosen[@]}" --progress off --ansi off --show-test-results all \

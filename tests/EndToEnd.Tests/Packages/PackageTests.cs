@@ -84,6 +84,11 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         Cluster.NeedContainers();
         await using var booted = machine = await SystemdMachine.Boot(null, [releases.Shared]);
         await Prepare();
+
+        // These make its many starts cheaper. The first test has the runtime's own settings.
+        await machine.Write(
+            "/etc/systemd/system/nanny-api.service.d/quick.conf",
+            "[Service]\nEnvironment=DOTNET_EnableWriteXorExecute=0 DOTNET_JITMinOpts=1\n");
         var installed = await machine.Succeed($"{AptGet} install /opt/releases/{Releases.Old}/repo/nannyorleans_*.deb");
         await SignIn(Password().Match(installed).Groups[1].Value);
         await machine.Succeed("""
