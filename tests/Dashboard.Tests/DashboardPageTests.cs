@@ -8,9 +8,12 @@ public sealed class DashboardPageTests(Installation installation, KeptTabs tabs)
     // Without --long axe checks only these pages. The others are opened, and their width is checked.
     private static readonly string[] AlwaysInspected = ["signin", "fleet", "updates", "campaign-new"];
 
-    // Without --long these are left to the journeys and the other tests that open them.
+    // Without --long these are left to other tests, which open or draw the same page.
     private static readonly string[] OpenedElsewhere =
-        ["device", "device-done", "topology", "guest", "guests", "search", "operation", "campaigns", "agents", "account"];
+    [
+        "device", "device-done", "topology", "guest", "guests", "search", "operation", "campaigns", "agents", "account",
+        "updates-packages", "release-upgrade", "vulnerabilities", "host-upgrades", "help", "help-search",
+    ];
 
     public static TheoryData<string> Pages =>
         [.. DashboardPages.All.Select(page => page.Name).Except(TestSize.Of(usual: OpenedElsewhere, whenLong: []))];

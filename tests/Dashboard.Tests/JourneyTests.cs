@@ -156,6 +156,7 @@ public sealed class JourneyTests(Installation installation)
     });
 
     [Fact]
+    [Long] // another journey updates one container
     public Task All_containers_with_a_tag_are_updated_by_four_clicks_and_missing_packages_are_one_away() =>
         installation.Browse(Look.Moving, Person.Operator, async tab =>
     {
@@ -183,6 +184,7 @@ public sealed class JourneyTests(Installation installation)
     });
 
     [Fact]
+    [Long] // another journey plans and starts a rolling update
     public Task A_rolling_update_is_two_clicks_away_and_says_before_what_happens() =>
         installation.Browse(Look.Moving, Person.Operator, async tab =>
     {

@@ -18,6 +18,7 @@ public sealed class SchedulePageTests(Installation installation)
     }
 
     [Fact]
+    [Long] // FirstRunTests makes schedules in a browser, too
     public Task A_schedule_for_one_tag_needs_no_filter() => installation.Browse(Look.Light, Person.Administrator, async tab =>
     {
         var page = tab.Page;

@@ -14,7 +14,7 @@ public sealed class ComplianceTests(SharedPostgres postgres)
     // Each day at noon: maybe a new version, a check, and for one guest an update that may fail.
     [Theory]
     [InlineData(false, 10)]
-    [InlineData(true, 6, Traits = [TestSize.Trait, TestSize.NotQuick])]
+    [InlineData(true, 6, Traits = [TestSize.Trait, TestSize.Long])] // ComplianceSumsTests has PostgreSQL, too
     [InlineData(false, 91, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task Each_day_has_the_figures_of_a_plain_recount(bool onPostgres, int days)
     {

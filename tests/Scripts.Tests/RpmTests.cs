@@ -81,7 +81,7 @@ public sealed class RpmTests(FamilyLab lab)
     }
 
     [Theory]
-    [InlineData("dnf")]
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("zypper")]
     public async Task A_pending_update_names_the_CVE_numbers_of_its_advisory(string family)
     {

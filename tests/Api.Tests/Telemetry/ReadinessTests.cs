@@ -18,6 +18,7 @@ public sealed class ReadinessTests : IDisposable
     }
 
     [Fact] // One after the other: the second ends the server.
+    [Long] // DatabaseTroubleTests and SiloProcessTests ask /readyz, too
     public async Task A_server_says_when_a_database_is_gone_and_when_it_stops()
     {
         await using var server = await ServerProcess.Start(

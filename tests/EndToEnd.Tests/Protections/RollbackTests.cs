@@ -119,6 +119,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     }
 
     [Fact]
+    [Long] // other tests roll back containers that run
     public async Task A_stopped_container_is_rolled_back_and_stopped_again()
     {
         var vmid = await lab.Guest(breaks: "false");

@@ -20,6 +20,7 @@ public sealed class SnapshotTests(ProtectionLab lab)
     }
 
     [Fact]
+    [Long] // RollbackTests has a backup, and BackupStorageTests the choice of its storage
     public async Task A_backup_stands_in_for_a_snapshot_and_only_a_verified_one_is_used_again()
     {
         var vmid = await lab.Guest("local", breaks: null);
@@ -69,6 +70,7 @@ public sealed class SnapshotTests(ProtectionLab lab)
 
     // The storage has 12 GiB free: a guest of 4 GiB needs 9, and each other update may take 2.
     [Fact]
+    [Long] // SnapshotMakingTests has the room for one guest
     public async Task Guests_side_by_side_take_no_more_room_than_their_storage_has()
     {
         var guests = new List<int>();
