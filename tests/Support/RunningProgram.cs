@@ -43,7 +43,8 @@ internal sealed class RunningProgram : IAsyncDisposable
 
         foreach (var (key, value) in environment)
         {
-            start.Environment[key] = value;
+            // With 0, a silo chooses its port seconds before it listens there. Meanwhile another test's socket could get that port.
+            start.Environment[key] = (key, value) is ("NANNY_Silo__Port", "0") ? $"{Port.Free()}" : value;
         }
 
         process = Launcher.Start(start);
