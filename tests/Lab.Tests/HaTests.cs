@@ -128,7 +128,8 @@ public sealed class HaTests
         Assert.Equal(16, status["lrm_status"]!.AsObject().Count(l => l.Value!["timestamp"] is not null));
         await lab.Must("pve1", "ha-manager crm-command node-maintenance disable pve7");
         await Until(lab, "pve2", "ha-manager status | grep -q 'lrm pve7 (idle, watchdog standby'");
-        Assert.Equal("", await File.ReadAllTextAsync($"{lab.Root("pve2")}/etc/pve/ha/crm_commands")); // taken up
+        var commands = $"{lab.Root("pve2")}/etc/pve/ha/crm_commands";
+        await Until(lab, "pve2", $"[ -f {commands} ] && [ ! -s {commands} ]"); // taken up
     }
 
     [Fact]
