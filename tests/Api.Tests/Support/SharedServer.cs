@@ -41,7 +41,7 @@ public sealed class SharedServer : IAsyncLifetime
             return;
         }
 
-        // Hundreds of people sign in here. With the real number of rounds, their hashes take a fifth of this server's processor time.
+        // Many tests sign in here. With the real number of rounds, password hashes take a fifth of this server's processor time.
         var cheapHashes = $"{BuiltProgram.Repository}/tests/CheapHashes/{BuiltProgram.Output}NannyOrleans.CheapHashes.dll";
         var hooks = TestSize.Of<(string, string)[]>(usual: [("DOTNET_STARTUP_HOOKS", cheapHashes)], whenLong: []);
         Server = await ServerProcess.Start(data.Path, Password, more: [.. OtherProvider.Settings(Provider), .. hooks]);
