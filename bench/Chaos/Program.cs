@@ -5,6 +5,7 @@ var here = AppContext.BaseDirectory;
 var repository = here[..here.LastIndexOf("/bench/", StringComparison.Ordinal)];
 var output = here[(here.LastIndexOf("/bin/", StringComparison.Ordinal) + 1)..];
 var start = new ProcessStartInfo(Path.Combine(repository, "tests", "Chaos.Tests", output, "NannyOrleans.Chaos.Tests"));
+start.Environment["NANNY_TEST_SIZE"] = "all";
 Set("NANNY_CHAOS_MINUTES", "30");
 Set("NANNY_CHAOS_HOSTS", "20");
 Set("NANNY_CHAOS_SEED", $"{Random.Shared.Next(1, 1_000_000)}");

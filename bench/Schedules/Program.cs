@@ -8,6 +8,7 @@ var tests = new Dictionary<string, string> { ["year"] = "*.YearTests.Each_securi
 var start = new ProcessStartInfo(
     $"{repository}/tests/Api.Tests/bin/Release/net10.0/NannyOrleans.Api.Tests",
     ["--filter-method", .. args is [var only] ? [tests[only]] : tests.Values.ToArray()]);
+start.Environment["NANNY_TEST_SIZE"] = "all";
 start.Environment["NANNY_SCHEDULE_FIGURES"] = figures;
 start.Environment["NANNY_TEST_PROGRAMS"] = $"{repository}/artifacts";
 using var run = Process.Start(start)!;

@@ -20,6 +20,17 @@ internal static class TestSize
     /// <summary>True in <c>./nanny test --long</c>.</summary>
     public static bool IsLong => Asked is "long";
 
+    /// <summary>Says why a test with these marks is skipped; null if it runs. <c>all</c> runs long tests with the usual counts.</summary>
+    public static string? FindSkipReason(IReadOnlyCollection<string> marks)
+    {
+        if (marks.Contains(Long) && Asked is not ("long" or "all"))
+        {
+            return "This is a long test. Run ./nanny test --long, or set NANNY_TEST_SIZE=long.";
+        }
+
+        return marks.Contains(NotQuick) && IsQuick ? "NANNY_TEST_SIZE=quick leaves this test out." : null;
+    }
+
     /// <summary>The count for this run.</summary>
     public static T Of<T>(T usual, T whenLong) => IsLong ? whenLong : usual;
 }
