@@ -23,6 +23,19 @@ internal static class BackupJobs
         return rows;
     }
 
+    /// <summary>Sets a job's <c>vmid</c> or <c>exclude</c>, which replaces its other ways of selecting guests.</summary>
+    public static Answer SelectGuests(LabHost host, string id, string key, string guests)
+    {
+        var jobs = ConfigSection.ReadFile($"{host.EtcPve}/jobs.cfg").ToList();
+        var index = jobs.FindIndex(job => job.Type is "vzdump" && job.Id == id);
+        if (index < 0) { return Answer.Dies(255, "no such vzdump job"); }
+        var cleared = jobs[index].With("pool", null).With("vmid", null).With("exclude", null);
+        jobs[index] = cleared.With("all", key is "exclude" ? "1" : null).With(key, guests);
+        return new ClusterFiles(host.Directory, host.Plan).Write(host.Name, "jobs.cfg", ConfigSection.Format(jobs))
+            ? new Answer.Ends(0)
+            : Answer.Dies(255, "cfs-lock 'file-vzdump_cron' error: no quorum!");
+    }
+
     /// <summary>The rows of <c>/cluster/jobs/schedule-analyze</c> for <c>[DAY] HH:MM</c> in UTC; null for any other schedule.</summary>
     public static JsonArray? NextRuns(string schedule, DateTimeOffset after, int count)
     {

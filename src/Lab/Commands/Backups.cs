@@ -24,11 +24,28 @@ internal sealed class Backups(LabHost host)
 
     public string FileOf(string volume) => $"{Folder(volume.Split(':')[0])}/{Path.GetFileName(volume)}";
 
-    public IEnumerable<JsonObject> Content(string storage, string? vmid) =>
-        from file in Directory.GetFiles(Folder(storage), "*.json").Order(StringComparer.Ordinal)
-        let row = JsonNode.Parse(File.ReadAllText(file))!.AsObject()
-        where vmid is null || $"{row["vmid"]}" == vmid
-        select row;
+    /// <summary>The list of a storage's backups, which has only the first line of their notes.</summary>
+    public IEnumerable<JsonObject> Content(string storage, string? vmid)
+    {
+        foreach (var row in ReadRows(storage).Where(row => vmid is null || $"{row["vmid"]}" == vmid))
+        {
+            if (row["notes"] is { } notes) { row["notes"] = $"{notes}".Split('\n')[0]; }
+            yield return row;
+        }
+    }
+
+    /// <summary>The attributes of one backup, with its whole notes; null when it doesn't exist.</summary>
+    public JsonObject? ReadAttributes(string volume)
+    {
+        if (RowOf(volume) is not { } row) { return null; }
+        var size = new FileInfo(FileOf(volume)).Length;
+        return PerlJson.Object(
+            ("format", "raw"), ("notes", $"{row["notes"]}"), ("path", FileOf(volume)), ("protected", IsProtected(volume) ? 1 : 0),
+            ("size", size), ("used", size));
+    }
+
+    /// <summary>The guest's configuration in a backup; null when that doesn't exist.</summary>
+    public string? ExtractConfig(string volume) => RowOf(volume) is null ? null : File.ReadAllText($"{FileOf(volume)}.conf");
 
     public Answer Dump(string[] words)
     {
@@ -49,9 +66,12 @@ internal sealed class Backups(LabHost host)
 
         var (task, files) = (HostTask.Begin(host.Directory, host.Name, "vzdump", vmid), new ClusterFiles(host.Directory, host.Plan));
         files.Write(host.Name, guest.File, guest.Conf.With("lock", "backup").Format());
+        var log = $"{Directory.CreateDirectory($"{host.Directory.Host(host.Name)}/var/log/vzdump").FullName}/{guest.Kind}-{vmid}.log";
+        File.WriteAllText(log, $"INFO: Starting Backup of VM {vmid} ({guest.Kind})\n");
         PausePoint.Pass(host, vmid, "backup-locked");
         var archive = Write(guest, id, arguments.Options.GetValueOrDefault("notes-template"), arguments.Is("protected"));
         files.Write(host.Name, guest.File, guest.Conf.Format());
+        File.AppendAllText(log, $"INFO: Finished Backup of VM {vmid}\n");
         task.End(null);
         return Answer.Says($"INFO: creating vzdump archive '{archive}'\nINFO: Backup job finished successfully\n");
 
@@ -61,11 +81,12 @@ internal sealed class Backups(LabHost host)
 
     public bool IsProtected(string volume) => RowOf(volume)?["protected"] is not null;
 
-    public Answer Protect(string volume, bool isProtected)
+    /// <summary>Sets a backup's <c>protected</c> or <c>notes</c>, or removes it for null.</summary>
+    public Answer SetAttribute(string volume, string name, JsonNode? value)
     {
         if (RowOf(volume) is not { } row) { return Answer.Dies(255, $"volume '{volume}' does not exist"); }
-        row.Remove("protected");
-        if (isProtected) { row["protected"] = 1; }
+        row.Remove(name);
+        if (value is not null) { row[name] = value; }
         LabDirectory.Replace($"{FileOf(volume)}.json", row.ToJsonString());
         return new Answer.Ends(0);
     }
@@ -93,6 +114,12 @@ internal sealed class Backups(LabHost host)
             conf = conf.With(key, $"{storage}:vm-{vmid}-disk-{at}{conf[key]![volume.Length..]}");
         }
 
+        // qmrestore turns a disk that is not in the backup into a comment.
+        foreach (var key in Qm.DiskKeys.Where(key => conf[key]?.Split(',').Contains("backup=0") is true))
+        {
+            conf = conf.With(key, null);
+        }
+
         conf = conf.With("tags", arguments.Options.GetValueOrDefault("tags") ?? conf["tags"]);
         return host.Save(folder, vmid, conf.With("onboot", arguments.Options.GetValueOrDefault("onboot") ?? conf["onboot"]), "");
     }
@@ -118,7 +145,11 @@ internal sealed class Backups(LabHost host)
         return archive;
     }
 
-    private JsonObject? RowOf(string volume) => Content(volume.Split(':')[0], null).FirstOrDefault(row => $"{row["volid"]}" == volume);
+    private IEnumerable<JsonObject> ReadRows(string storage) =>
+        from file in Directory.GetFiles(Folder(storage), "*.json").Order(StringComparer.Ordinal)
+        select JsonNode.Parse(File.ReadAllText(file))!.AsObject();
+
+    private JsonObject? RowOf(string volume) => ReadRows(volume.Split(':')[0]).FirstOrDefault(row => $"{row["volid"]}" == volume);
 
     private string Folder(string storage) => Directory.CreateDirectory(
         $"{host.Directory.Path}/state/dump/{(Storage(storage) is { IsShared: true } ? "shared" : host.Name)}/{storage}").FullName;

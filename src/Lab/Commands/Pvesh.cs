@@ -32,6 +32,7 @@ internal sealed class Pvesh(LabHost host)
         if (words.Contains("/cluster/resources")) { options.Add(CommandOption.Text("type")); }
         if (words.Any(w => w.EndsWith("/migrate", StringComparison.Ordinal))) { options.Add(CommandOption.Text("target")); }
         if (words.Any(w => w.EndsWith("/feature", StringComparison.Ordinal))) { options.Add(CommandOption.Text("feature")); }
+        if (words.Any(w => w.EndsWith("/extractconfig", StringComparison.Ordinal))) { options.Add(CommandOption.Text("volume")); }
         if (words.Any(w => w.EndsWith("/content", StringComparison.Ordinal)))
         {
             options.AddRange(CommandOption.Text("content"), CommandOption.Text("vmid"));
@@ -65,6 +66,8 @@ internal sealed class Pvesh(LabHost host)
             ["version"] => Say(PerlJson.Object(
                 ("release", host.Release.Name), ("repoid", host.Release.RepoId), ("version", host.Release.Manager))),
             ["nodes"] => Say(Rows(host.Members.Select(h => With(Node(h.Name), "ssl_fingerprint", ApiRows.Fingerprint(h.Name))))),
+            ["nodes", var node, "vzdump", "extractconfig"] when node == host.Name =>
+                SayOfBackup(new Backups(host).ExtractConfig(arguments.Options.GetValueOrDefault("volume", ""))),
             ["nodes", var node, .. var rest] => OnNode(path, node, [.. rest]),
             ["cluster", "nextid"] =>
                 Say($"{Enumerable.Range(100, 100_000).Except(ClusterFiles.GuestFiles(host.EtcPve).Select(g => g.Vmid)).First()}"),
@@ -118,6 +121,7 @@ internal sealed class Pvesh(LabHost host)
         ["storage", var id, _] when new Backups(at).Storage(id)?.Total is null => Dies(255, $"storage '{id}' is not online"),
         ["storage", var id, "status"] => Say(ApiRows.Storage(new Backups(at).Storage(id)!)),
         ["storage", var id, "content"] => Say(Rows(new Backups(at).Content(id, null))),
+        ["storage", _, "content", .. var volume] => SayOfBackup(new Backups(at).ReadAttributes(string.Join('/', volume))),
         ["disks", "lvmthin"] => Say(Rows(Storages.ReadFile(at.EtcPve).Where(s => s.Type is "lvmthin").Select(s => PerlJson.Object(
             ("lv", s["thinpool"]), ("vg", s["vgname"]), ("metadata_size", 100 << 20),
             ("metadata_used", Storages.Bytes(s["lab-metadata"] ?? "2M")))))),
@@ -297,7 +301,9 @@ internal sealed class Pvesh(LabHost host)
 
     private static Result NoCeph => Dies(2, "binary not installed: /usr/bin/ceph-mon");
 
-    /// <summary>`pvesh set` of a snapshot's `--description`, and of a backup's `--protected`.</summary>
+    private static Result SayOfBackup(JsonNode? value) => value is null ? Dies(255, "volume does not exist") : Say(value);
+
+    /// <summary>`pvesh set` of a snapshot's description, a backup's protection or notes, and the guests of a backup job.</summary>
     private Answer Set(IReadOnlyList<string> words)
     {
         if (words is [_, var config, "--description" or "-description", var description]
@@ -307,10 +313,16 @@ internal sealed class Pvesh(LabHost host)
             return new Snapshots(host, isContainer: parts[3] is "lxc", vmid).Describe(name, description);
         }
 
-        if (words is [_, var content, "--protected", var isProtected]
+        if (words is [_, var content, "--protected" or "--notes", var value]
             && content.Split('/', 7) is ["", "nodes", _, "storage", _, "content", var volume])
         {
-            return new Backups(host).Protect(volume, isProtected is "1");
+            if (words[2] is "--notes") { return new Backups(host).SetAttribute(volume, "notes", value); }
+            return new Backups(host).SetAttribute(volume, "protected", value is "1" ? 1 : null);
+        }
+
+        if (words is [_, var job, "--vmid" or "--exclude", var guests] && job.Split('/') is ["", "cluster", "backup", var id])
+        {
+            return BackupJobs.SelectGuests(host, id, words[2][2..], guests);
         }
 
         return Answer.Dies(255, $"nanny-lab: `pvesh {string.Join(' ', words)}` is not in this lab");

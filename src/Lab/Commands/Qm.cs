@@ -21,11 +21,15 @@ internal sealed class Qm(LabHost host)
         WithVmid("reboot", CommandOption.Integer("timeout", 0)),
         MigrateCommand.QmSpec,
         .. Snapshots.Specs("qm"),
-        WithVmid("set", [.. "delete name onboot smbios1 tags".Split(' ').Select(CommandOption.Text)]),
+        WithVmid("set", [.. "delete name onboot smbios1 tags".Split(' ').Concat(DiskKeys).Select(CommandOption.Text)]),
         WithVmid("unlock"),
         new("agent", TakesVmid: true, TakesRest: true, [], "qm guest cmd <vmid> <command>"),
         new("guest", TakesVmid: false, TakesRest: true, [], "qm guest cmd <vmid> <command>"),
     ];
+
+    /// <summary>The keys of a VM's disks, as far as the lab knows them.</summary>
+    public static IEnumerable<string> DiskKeys =>
+        "ide sata scsi virtio".Split(' ').SelectMany(bus => Enumerable.Range(0, 4).Select(number => $"{bus}{number}"));
 
     /// <summary>`qm guest exec`, which has options of its own.</summary>
     public static CommandSpec ExecSpec { get; } = new("exec", TakesVmid: true, TakesRest: true,
