@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Agent.Connection;
 using NannyOrleans.Agent.Journal;
+using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Session;
 using NannyOrleans.Protocol.Jobs;
 
@@ -18,4 +19,5 @@ namespace NannyOrleans.Agent;
 [JsonSerializable(typeof(StepProgress))]
 [JsonSerializable(typeof(Obstacle[]))]
 [JsonSerializable(typeof(ServerContact))]
+[JsonSerializable(typeof(TrackedBackup))]
 internal sealed partial class AgentJson : JsonSerializerContext;

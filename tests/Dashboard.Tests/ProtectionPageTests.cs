@@ -40,4 +40,28 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
 
         Task Click(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
     }
+
+    [Fact]
+    [Long] // RollbackTests restores with nannyctl
+    public async Task A_restore_offers_to_move_the_backup_jobs_and_names_what_is_held()
+    {
+        Installation.Need();
+        var vmid = await lab.Guest("local");
+        await lab.WriteClusterFile(
+            "jobs.cfg", $"vzdump: nightly\n\tschedule {DateTime.UtcNow.AddHours(12):HH:mm}\n\tstorage nas\n\tvmid {vmid}\n");
+        await lab.Ends(lab.Start(vmid, """{"method":"backup","storage":"nas"}"""), "probe-failed");
+        await using var tab = await installation.Open(Look.Light, new(lab.Server.Url));
+        var page = tab.Page;
+        await Chromium.SignIn(page.Context, new(lab.Server.Url), "admin", Server.Password);
+        await tab.Visit($"/agents/{vmid}");
+
+        await page.GetByRole(AriaRole.Button, new() { Name = "Restore…", Exact = true }).ClickAsync();
+        await Expect(page.GetByLabel("in my backup jobs")).ToBeCheckedAsync();
+        await Expect(page.GetByText("Held afterwards:")).ToContainTextAsync("lab-web");
+        await DashboardPageTests.Inspect(tab, "restore-dialog", Look.Light);
+        await page.GetByRole(AriaRole.Button, new() { Name = "Restore", Exact = true }).ClickAsync();
+
+        await lab.Server.Until(
+            () => File.ReadAllTextAsync($"{lab.Lab.RootOf("pve1")}/etc/pve/jobs.cfg"), jobs => jobs.Contains("vmid 100\n"), "the new job");
+    }
 }

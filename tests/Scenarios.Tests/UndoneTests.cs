@@ -215,6 +215,24 @@ public sealed class UndoneTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_server_that_has_rolled_itself_back_learns_the_result_and_holds_only_what_that_rollback_held()
+    {
+        var guest = Guest("server");
+        await fleet.AddCluster(1, guest);
+        var update = Remembered(guest) with { StayedWorse = true };
+        update = update with { Undone = update.Undone! with { Versions = new Dictionary<string, string>(BadVersion) { [Good] = "1" } } };
+        var rollback = Remembered(guest) with { Result = new(update.Job, fleet.Now, []) };
+
+        fleet.Agents[0].Rollbacks = new([update, rollback], []);
+        await fleet.Agents[0].Connect();
+        await fleet.Agents[0].ReportRollbacks();
+
+        var task = await fleet.Grains.GetGrain<IOperationGrain>(rollback.Job.Value).Get();
+        Assert.Equal((OperationKind.Rollback, OperationStatus.Succeeded), (task?.Kind, task?.Status));
+        Assert.Equal([Bad], (await Holds.All()).SelectMany(hold => hold.PackageNames));
+    }
+
+    [Fact]
     public async Task A_hold_that_has_ended_does_not_come_back_on_a_server_that_had_the_rollback()
     {
         var guest = Guest("a");

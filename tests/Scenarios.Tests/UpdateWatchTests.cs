@@ -181,6 +181,11 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         var settled = await fleet.Until(
             () => Task.FromResult(fleet.Done.Select(work => work.Job).OfType<SettleSnapshots>().ToArray()), jobs => jobs is not [], "the host");
         Assert.Equal((vm.Vmid, isWorse, !isWorse), (Assert.Single(settled).Vmid, settled[0].Keep, settled[0].Prune));
+
+        // The host must not take the backup before a further update for the last good one.
+        fleet.Publish("libzstd1");
+        await fleet.End(await fleet.Install($"{vm.Vmid}"));
+        Assert.Equal(isWorse, fleet.Done.Last(work => work.Job is ProtectGuest).Job.Protection!.KeepsEarlier);
     }
 
     [Fact]

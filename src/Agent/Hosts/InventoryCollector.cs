@@ -227,7 +227,9 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
         var readable = looks.Where(look => look.Conf is not null).DistinctBy(look => look.File.Vmid)
             .ToDictionary(look => look.File.Vmid, look => new GuestSnapshots(look.File.Type, look.File.Text!, look.Conf));
         var room = Storages.Read(files, node, texts, []) ?? [];
-        return await protection.Add(looks.ConvertAll(look => Describe(look, around)), readable, around.Storages, room, cancellationToken);
+        var seen = await protection.AddBackupTargets(
+            looks.ConvertAll(look => Describe(look, around)), around.Storages, backupJobs, cancellationToken);
+        return await protection.Add(seen, readable, around.Storages, room, cancellationToken);
 
         RunningSet? Set(GuestType type, Func<RunningSet> find)
         {

@@ -31,6 +31,9 @@ internal sealed class JobSteps(Host host, JournalEntry entry, TimeProvider clock
 
     public bool Has(string step) => File.Exists(At(step));
 
+    /// <summary>When a step ended; null if it hasn't.</summary>
+    public DateTimeOffset? EndedAt(string step) => Has(step) ? File.GetLastWriteTimeUtc(At(step)) : null;
+
     /// <summary>Whether the command of a step was started, by this agent or an earlier one.</summary>
     public bool HasBegun(string step) => File.Exists(StartOf(step, 1));
 

@@ -19,6 +19,8 @@ internal sealed class RollbackMemory(Host host)
     /// <summary>The most bytes of all files. They are sent in one message, which may have 4 MiB.</summary>
     public const int MaxBytes = 2 * 1024 * 1024;
 
+    private const int MostFailures = 5;
+
     private readonly string directory = Path.Combine(host.State, "rollbacks");
 
     /// <summary>The job of an entry if it may end as something to remember; null for any other, and when it can't be read.</summary>
@@ -40,7 +42,8 @@ internal sealed class RollbackMemory(Host host)
     {
         if (job is RollBackGuest back && end.Evidence is { RolledBack: true } evidence)
         {
-            return new(job.Id, back.Vmid, back.Undoes) { RestoredAs = evidence.RestoredAs };
+            var result = new RollbackResult(back.Update, end.CompletedAt, evidence.StillFailing?.Take(MostFailures).ToArray());
+            return new(job.Id, back.Vmid, back.Undoes) { RestoredAs = evidence.RestoredAs, Result = result };
         }
 
         var ofProjects = job is PatchJob { HasStages: true } ? VersionsOfUndoneProjects(end.StandardOutput) : [];

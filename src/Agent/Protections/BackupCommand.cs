@@ -14,6 +14,10 @@ namespace NannyOrleans.Agent.Protections;
 internal sealed class BackupCommand(PveGuest guest, Protection policy, OwnersBackups owners, List<Archive> earlier)
 {
     private readonly PveNode node = guest.Node;
+    private readonly VzdumpSettings settings = new(guest.Node.Host);
+
+    /// <summary>The storages that the guest itself serves.</summary>
+    public IReadOnlyList<string> Served { get; init; } = [];
 
     /// <summary>Gives the command, or throws with the reason why no backup can be made.</summary>
     public async Task<string[]> WithNotes(string notes)
@@ -25,8 +29,7 @@ internal sealed class BackupCommand(PveGuest guest, Protection policy, OwnersBac
         }
 
         var storages = await node.Storages();
-        var disks = file.Conf.Disks.Except(file.NotBackedUp).Where(disk => file.Type is GuestType.Qemu || !disk.Volume.StartsWith('/'));
-        var saved = disks.ToArray();
+        var saved = file.BackedUp;
         var diskBytes = saved.Sum(disk => disk.SizeBytes ?? 0);
         var twiceTheLast = 2 * earlier.FirstOrDefault()?.Bytes;
         var size = Math.Min(diskBytes, twiceTheLast ?? long.MaxValue);
@@ -38,7 +41,7 @@ internal sealed class BackupCommand(PveGuest guest, Protection policy, OwnersBac
         var hasSnapshots = saved.All(disk => GuestSnapshots.TypeOf(disk, storages) is "zfspool" or "lvmthin" or "rbd" or "btrfs");
         if (file.Type is GuestType.Lxc && (isSubvolume || !hasSnapshots))
         {
-            await new BackupTempRoom(guest).Check(saved, storage, owners.Option(job, "tmpdir"), size);
+            await new BackupTempRoom(guest).Check(saved, storage, settings.Option(job, "tmpdir"), size);
         }
 
         // With an address and "failure", Proxmox VE sends no message about a backup that has worked.
@@ -50,26 +53,18 @@ internal sealed class BackupCommand(PveGuest guest, Protection policy, OwnersBac
         ];
     }
 
-    // Where the owner's storage fails, no other one is taken: it may be off site, or lack the encryption.
     private async Task<(StorageCfg Storage, BackupJob? Job)> Place(long size)
     {
         var jobs = await owners.All();
-        var ofGuest = jobs.Where(job => job.Includes(guest.Vmid)).ToLookup(owners.StorageOf);
-        var candidates = await new GuestBackups(guest, policy.Storage).Storages();
-        var followsJob = policy.Storage is null && ofGuest.Any(sameStorage => sameStorage.Key is not null);
-        if (followsJob)
-        {
-            candidates = [.. candidates.Where(storage => ofGuest.Contains(storage.Name))];
-        }
-
         var reasons = new List<string>();
-        var usable = new List<(StorageCfg Storage, long Free)>();
-        foreach (var storage in candidates)
+        foreach (var storage in await ListCandidates(new(node.Host, jobs)))
         {
+            var jobsThere = Array.FindAll(jobs, job => settings.StorageOf(job) == storage.Name);
             try
             {
                 CheckProtectedLimit(storage);
-                usable.Add((storage, await FreeBytes(storage, size, hasJobs: jobs.Any(job => owners.StorageOf(job) == storage.Name))));
+                await EnsureRoom(storage, size, hasJobs: jobsThere is not []);
+                return (storage, Array.Find(jobsThere, job => job.Includes(guest.Vmid)));
             }
             catch (StepException failure)
             {
@@ -77,35 +72,46 @@ internal sealed class BackupCommand(PveGuest guest, Protection policy, OwnersBac
             }
         }
 
-        if (usable is [])
+        var why = reasons is [] ? "that of its backup job is disabled, or not on this host" : string.Join(", ", reasons.Take(3));
+        var advice = policy.Storage is null ? ". To use another one, set storage in its protection" : string.Empty;
+        throw new StepException($"no storage can take the backup: {why}{advice}");
+    }
+
+    // In the order in which they are tried.
+    private async Task<StorageCfg[]> ListCandidates(BackupTargets targets)
+    {
+        var storages = await new GuestBackups(guest, policy.Storage).Storages();
+        if (policy.Storage is { } named)
         {
-            throw new StepException(NoPlace(reasons, followsJob));
+            if (Served.Contains(named))
+            {
+                throw new StepException($"the guest itself serves storage {named}, so a backup there could not be restored while the "
+                    + "guest is down. Set another storage in its protection");
+            }
+
+            return storages is [] ? throw new StepException($"no storage named {named} of this host takes backups") : storages;
         }
 
         // Of several jobs, the one that has run last is usually the frequent one, to a storage nearby.
-        var best = followsJob ? usable.MaxBy(place => LastOfOwner(place.Storage)) : usable.MaxBy(place => place.Free);
-        return (best.Storage, ofGuest[best.Storage.Name].FirstOrDefault());
+        var ofJobs = targets.ListJobStorages(guest.Vmid).Except(Served).ToHashSet();
+        if (ofJobs.Count > 0)
+        {
+            return [.. storages.Where(storage => ofJobs.Contains(storage.Name)).OrderByDescending(LastOfOwner)];
+        }
+
+        var local = targets.ListLocal(guest.Vmid, storages);
+        if (local is [])
+        {
+            throw new StepException("no backup job saves the guest to a storage outside it, and no local storage is meant for its "
+                + "backups. Add it to a backup job, or set storage in its protection");
+        }
+
+        // "local" is on the root file system, so a disk that the owner has added for backups comes first.
+        return [.. local.OrderBy(storage => storage.Name is "local")];
     }
 
     private DateTimeOffset LastOfOwner(StorageCfg storage) =>
         earlier.Find(archive => archive.Storage == storage.Name && !BackupRetention.IsOurs(archive))?.Point.At ?? default;
-
-    private string NoPlace(List<string> reasons, bool followsJob)
-    {
-        if (followsJob)
-        {
-            var why = reasons is [] ? "it is disabled, or this host does not have it" : string.Join(", ", reasons.Take(3));
-            return $"the storage of its backup job can't take the backup: {why}. To use another one, set storage in its protection";
-        }
-
-        if (reasons is [])
-        {
-            var named = policy.Storage is null ? string.Empty : $" named {policy.Storage}";
-            return $"no storage{named} of this host takes backups";
-        }
-
-        return $"no storage can take the backup: {string.Join(", ", reasons.Take(3))}";
-    }
 
     // Ours that stay, the new one, and one for the owner.
     private void CheckProtectedLimit(StorageCfg storage)
@@ -119,12 +125,12 @@ internal sealed class BackupCommand(PveGuest guest, Protection policy, OwnersBac
         }
     }
 
-    private async Task<long> FreeBytes(StorageCfg storage, long size, bool hasJobs)
+    private async Task EnsureRoom(StorageCfg storage, long size, bool hasJobs)
     {
         var figures = await StorageRoom.IfTold(node, storage.Name);
         if (figures is null && storage.Type is "pbs")
         {
-            return long.MaxValue; // its own administrator watches its room
+            return; // its own administrator watches its room
         }
 
         var (free, total) = figures ?? throw new StepException($"storage {storage.Name} does not report its free space");
@@ -137,12 +143,10 @@ internal sealed class BackupCommand(PveGuest guest, Protection policy, OwnersBac
         }
 
         var needed = GrowthOf(storage, size) + reserve;
-        if (free < needed)
+        if (free < needed && !await new BackupRetention(node).MakeRoom(storage, needed - free))
         {
             throw new StepException($"{storage.Name} has {StorageRoom.Size(free)} free and needs {StorageRoom.Size(needed)}");
         }
-
-        return free;
     }
 
     // A Backup Server compresses, and stores no chunk twice.

@@ -1,16 +1,22 @@
 using NannyOrleans.Agent.Jobs;
-using NannyOrleans.Agent.Linux;
+using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Protections;
 
 /// <summary>
-/// Says which of our backups are removed, and removes them. Ours are protected in Proxmox VE from their making to their removal, so the
-/// owner's retention neither counts them nor keeps them in place of the owner's.
+/// Decides when our backups are removed. They are protected in Proxmox VE until then, so the owner's retention neither counts them nor
+/// keeps them in place of the owner's.
 /// </summary>
-internal static class BackupRetention
+internal sealed class BackupRetention(PveNode node)
 {
+    /// <summary>How long a backup stays once no newer ones follow it, so that <c>keep_backups</c> would never remove it.</summary>
+    public static readonly TimeSpan ExpiresAfter = TimeSpan.FromDays(30);
+
+    // ZFS and btrfs free a deleted file's space in the background.
+    private static readonly TimeSpan FreeingTimeout = TimeSpan.FromMinutes(1);
+
     // Not the notes of earlier releases, which have promised to keep their backups.
     private const string Mark = "NannyOrleans removes this backup later, unless you edit these notes. Made before update ";
 
@@ -31,54 +37,119 @@ internal static class BackupRetention
         return JobId.TryParse(update, null, out _);
     }
 
-    /// <summary>Lists ours beyond the newest few, and those that have failed their verification.</summary>
-    /// <param name="archives">The guest's backups, newest first.</param>
-    /// <param name="inUse">The one that protects this update.</param>
-    /// <param name="keep">How many stay.</param>
-    /// <param name="now">The host's clock.</param>
-    public static string[] Unwanted(IReadOnlyList<Archive> archives, Archive inUse, int keep, DateTimeOffset now)
+    public static TrackedBackup CreateEntry(Vmid vmid, Archive archive) =>
+        new(vmid, archive.Point, archive.Bytes) { IsOfUpgrade = UpgradeKeeping.IsMarked(archive.Notes?.TrimEnd()) };
+
+    /// <summary>True for a backup that may be removed before it expires.</summary>
+    public static bool IsSpare(TrackedBackup backup, DateTimeOffset now) =>
+        backup.IsSuperseded && !backup.Point.Kept && !UpgradeKeeping.Keeps(backup, now);
+
+    public static bool HasExpired(TrackedBackup backup, DateTimeOffset now) =>
+        !backup.Point.Kept && (backup.Point.Until < now || backup.AwaySince + ExpiresAfter < now);
+
+    /// <summary>Enters a guest's backups in the ledger. Those of a guest that is not known to be healthy are all kept.</summary>
+    /// <param name="vmid">The guest.</param>
+    /// <param name="archives">Its backups, newest first.</param>
+    /// <param name="isHealthy">False while an earlier update is not known to be good.</param>
+    /// <param name="inUse">The backup that protects the current update, once there is one.</param>
+    public void Track(Vmid vmid, List<Archive> archives, bool isHealthy, Archive? inUse = null)
     {
-        var ours = archives.Where(IsOurs).ToLookup(archive => archive.IsDamaged);
-        var old = ours[false].Skip(keep).Where(archive => archive != inUse && !UpgradeKeeping.Keeps(archive, now));
-        return [.. old.Concat(ours[true]).Take(Evidence.MaxRemovedBackups).Select(archive => archive.Point.Name)];
+        var ours = archives.FindAll(IsOurs);
+        var lastGood = ours.Find(archive => !archive.IsDamaged);
+        foreach (var archive in ours)
+        {
+            node.Backups.Change(CreateEntry(vmid, archive), stored => stored with
+            {
+                Point = archive.Point with { Kept = !isHealthy },
+                IsSuperseded = (isHealthy || stored.IsSuperseded) && archive != lastGood && archive != inUse,
+            });
+        }
     }
 
-    /// <summary>Removes backups, and lists those that are gone. May be repeated. One that stays is protected again, and reported.</summary>
-    public static async Task<List<string>> Remove(PveGuest guest, string[] volumes)
+    /// <summary>After a healthy guest has got a new restore point, removes its surplus backups, and lets those elsewhere expire.</summary>
+    /// <param name="vmid">The guest.</param>
+    /// <param name="archives">Its backups where it gets them now, newest first; none after a snapshot.</param>
+    /// <param name="keep">How many of those stay.</param>
+    public async Task Supersede(Vmid vmid, List<Archive> archives, int keep)
     {
-        var node = guest.Node;
-        var removed = new List<string>();
-        foreach (var volume in volumes)
+        var now = node.Clock.GetUtcNow();
+        var listed = archives.Select(archive => archive.Point.Name).ToHashSet();
+        var newest = archives.Where(archive => IsOurs(archive) && !archive.IsDamaged).Take(keep).Select(archive => archive.Point.Name);
+        var tracked = node.Backups.List(vmid).ToLookup(backup => listed.Contains(backup.Point.Name));
+        foreach (var backup in tracked[false])
         {
-            var storage = volume.Split(':')[0];
-            await Protect(node, volume, "0");
-            var end = await node.Try(["pvesm", "free", volume], CommandLimits.Other);
-
-            // pvesm exits with 0 for a backup that is still protected, so only the storage's list tells.
-            if (await new GuestBackups(guest).IsGone(volume))
-            {
-                removed.Add(volume);
-                node.Notes.Remove(guest.Vmid, ProtectionNote.Left, storage);
-                continue;
-            }
-
-            await Protect(node, volume, "1");
-            var reason = PlainText.Of(end.Problem ?? end.Error, 400);
-            var text = $"the old backup {volume} could not be removed, and stays protected: {reason}. "
-                + "A Backup Server's token needs Datastore.Prune for that";
-            node.Notes.Write(new(guest.Vmid, ProtectionNote.Left, storage, text));
-
-            // A token that may remove none would be tried on more and more of them at each update.
-            break;
+            var expiring = backup.Point with { Until = backup.Point.Until ?? now + ExpiresAfter, Kept = false };
+            node.Backups.Change(backup, stored => stored with { Point = expiring, IsSuperseded = true });
         }
 
-        return removed;
+        var surplus = tracked[true].ExceptBy(newest, backup => backup.Point.Name).Where(backup => IsSpare(backup, now));
+        foreach (var backup in surplus.Take(Evidence.MaxRemovedBackups))
+        {
+            await TryRemove(backup);
+        }
     }
 
-    // Its failure shows in what follows.
-    private static Task<ProgramEnd> Protect(PveNode node, string volume, string value)
+    /// <summary>Lists the backups of all guests that may make room on a storage, oldest first.</summary>
+    public async Task<List<TrackedBackup>> ListSpare(StorageCfg storage)
     {
-        var path = $"/nodes/{node.Name}/storage/{volume.Split(':')[0]}/content/{volume}";
-        return node.Try(["pvesh", "set", path, "--protected", value], CommandLimits.Question);
+        var spare = new List<TrackedBackup>();
+
+        // A Backup Server frees nothing until its garbage collection runs, a day later at the earliest.
+        if (storage.Type is "pbs")
+        {
+            return spare;
+        }
+
+        var now = node.Clock.GetUtcNow();
+        foreach (var ofGuest in node.Backups.List().Where(backup => backup.Storage == storage.Name).GroupBy(backup => backup.Vmid))
+        {
+            if ((await new PveGuest(node, ofGuest.Key).Placement()).On is not null)
+            {
+                spare.AddRange(ofGuest.Where(backup => IsSpare(backup, now)));
+            }
+        }
+
+        return [.. spare.OrderBy(backup => backup.Point.At)];
+    }
+
+    /// <summary>Frees space on a storage, and says whether that has worked. Removes nothing unless it can be enough.</summary>
+    public async Task<bool> MakeRoom(StorageCfg storage, long bytes)
+    {
+        var spare = await ListSpare(storage);
+        var available = spare.Sum(backup => backup.Bytes ?? 0);
+        if (available < bytes)
+        {
+            return false;
+        }
+
+        var wanted = (await StorageRoom.Of(node, storage.Name)).Free + bytes;
+        var missing = bytes;
+        foreach (var backup in spare)
+        {
+            if (missing <= 0 || available < missing)
+            {
+                break;
+            }
+
+            available -= backup.Bytes ?? 0;
+            if (await TryRemove(backup))
+            {
+                missing -= backup.Bytes ?? 0;
+            }
+        }
+
+        return missing <= 0 && await node.Until(async () => (await StorageRoom.Of(node, storage.Name)).Free >= wanted, FreeingTimeout);
+    }
+
+    private async Task<bool> TryRemove(TrackedBackup backup)
+    {
+        try
+        {
+            return await new BackupRemoval(new(node, backup.Vmid), backup.Point.Name).Run() is BackupRemovalResult.Removed;
+        }
+        catch (StepException)
+        {
+            return false; // the removal has raised its own alert, and must not fail the update
+        }
     }
 }

@@ -38,6 +38,10 @@ internal sealed class BackupTempRoom(PveGuest guest)
         if (temporary.Space == ofStorage?.Space)
         {
             needed += archiveBytes;
+            if (temporary.Free < needed && await new BackupRetention(node).MakeRoom(storage, needed - temporary.Free))
+            {
+                return;
+            }
         }
 
         if (temporary.Free < needed)

@@ -30,7 +30,7 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
     /// <summary>The storages that take backups; only the named one, where one is named.</summary>
     public async Task<StorageCfg[]> Storages()
     {
-        var forBackups = (await node.Storages()).Where(storage => storage.Content.Contains("backup") && !storage.Disabled);
+        var forBackups = (await node.Storages()).Where(storage => storage.TakesBackups);
         return [.. forBackups.Where(storage => only is null || storage.Name == only)];
     }
 
@@ -50,9 +50,34 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
         return all;
     }
 
-    /// <summary>True when the storage of a backup answers, and does not have it.</summary>
-    public async Task<bool> IsGone(string volume) =>
-        await IfTold(volume.Split(':')[0]) is { } archives && !archives.Exists(archive => archive.Point.Name == volume);
+    /// <summary>Finds a backup; null when it is gone.</summary>
+    /// <exception cref="StepException">Its storage does not answer.</exception>
+    public async Task<Archive?> Find(string volume)
+    {
+        var archives = await On(volume.Split(':')[0], (await guest.ReadOnAnyNode()).Type);
+        return archives.Find(archive => archive.Point.Name == volume);
+    }
+
+    /// <summary>False for the backup of a deleted guest whose ID was reused, judging by the configuration inside the backup.</summary>
+    /// <exception cref="StepException">That configuration can't be read.</exception>
+    public async Task<bool> IsOfThisGuest(Archive archive)
+    {
+        var answer = await node.Ask("vzdump/extractconfig", "--volume", archive.Point.Name);
+        if (answer.ValueKind is not JsonValueKind.String || answer.GetString() is not { Length: > 0 } text)
+        {
+            throw new StepException("the guest's configuration in it can't be read");
+        }
+
+        var current = await guest.ReadOnAnyNode();
+        return ListIdentifiers(GuestConf.Parse(current.Type, text)).Intersect(ListIdentifiers(current.Conf)).Any();
+    }
+
+    // Proxmox VE generates these for each new guest. A container without a network has only its name.
+    private static string[] ListIdentifiers(GuestConf conf)
+    {
+        string[] generated = [.. conf.Networks.Select(network => network.Mac).Append(conf.SmbiosUuid).OfType<string>()];
+        return generated is [] ? [$"{conf.Name}"] : Array.ConvertAll(generated, identifier => identifier.ToUpperInvariant());
+    }
 
     private async Task<List<Archive>?> IfTold(string storage)
     {

@@ -106,7 +106,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
             name = [file.Type is GuestType.Lxc ? "--hostname" : "--name", present];
         }
 
-        await copy.Run("set", ["--onboot", "0", "--tags", await TrialTags(), .. name]);
+        await copy.Run("set", ["--onboot", "0", "--tags", await TrialTags(), .. name, .. file.PassedThroughOptions]);
     }
 
     // Both have the same addresses, so only one of them may run.
@@ -177,7 +177,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
             throw new StepException("its volumes are not on one storage: restore it in Proxmox VE");
         }
 
-        var needed = file.Conf.Disks.Sum(disk => disk.SizeBytes ?? 0) + StorageRoom.Reserve;
+        var needed = file.BackedUp.Sum(disk => disk.SizeBytes ?? 0) + StorageRoom.Reserve;
         var (free, _) = await StorageRoom.Of(node, storage);
         if (free < needed)
         {

@@ -12,9 +12,13 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     // A snapshot that is about to finish is better left alone.
     private static readonly TimeSpan SnapshotAfterCancel = TimeSpan.FromSeconds(10);
 
+    // A run that was paused for longer gets a new backup.
+    private static readonly TimeSpan LongestRun = TimeSpan.FromDays(1);
+
     private readonly PveNode node = guest.Node;
     private readonly Protection policy = order.Policy;
     private readonly OwnersBackups owners = new(guest);
+    private readonly BackupRetention retention = new(guest.Node);
     private string name = RestorePoint.NameFor(update);
 
     /// <summary>The saving before one project of this update.</summary>
@@ -23,6 +27,9 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     /// <param name="namesake">The job after which its snapshot is named.</param>
     public GuestSaving Of(Protection ofProject, JobSteps journal, JobId namesake) =>
         new(guest, update, order with { Policy = ofProject }, journal, room) { name = RestorePoint.NameFor(namesake) };
+
+    /// <summary>Lets the owner's backup job save the guest first, so that it can't save an update that then turns out bad.</summary>
+    public Task WaitForBackupJob(DateTimeOffset? startBy, JobProgress progress) => owners.WaitForJob(startBy, progress);
 
     public async Task<Evidence> Save(JobProgress progress)
     {
@@ -47,7 +54,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
             made = backup with { Unprotected = unprotected, NoRollback = noRollback };
         }
 
-        return made;
+        return made with { RemovedBackups = await TakeRemovedBackups() ?? made.RemovedBackups };
     }
 
     /// <summary>
@@ -139,6 +146,11 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
             await RemoveIfTooLarge(file, cost);
         }
 
+        if (!order.KeepsEarlier)
+        {
+            await retention.Supersede(guest.Vmid, [], keep: 0);
+        }
+
         room.SetAside(update, file.Storages);
         return new() { Snapshot = made, NoRollback = WhyNoRollback(file) };
     }
@@ -228,7 +240,10 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         var backups = new GuestBackups(guest, policy.Storage);
         var notes = BackupRetention.NotesFor(update) + (UpgradeKeeping.IsMarked(order.Owner) ? UpgradeKeeping.Mark : string.Empty);
         var now = node.Clock.GetUtcNow();
-        var diskBytes = (await guest.Read()).Conf.Disks.Sum(disk => disk.SizeBytes ?? 0);
+        var file = await guest.Read();
+        var isHealthy = !order.KeepsEarlier && !file.IsRollingBack;
+        var served = await ListServedStorages(backups);
+        var diskBytes = file.BackedUp.Sum(disk => disk.SizeBytes ?? 0);
         var (limit, whyShort) = await owners.LimitOfBackup(CommandLimits.WithCopying(CommandLimits.Backup, diskBytes));
         if (await steps.Command("backup", Command, limit, progress.Cancelled) is { } problem)
         {
@@ -243,14 +258,19 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         }
 
         var archives = await backups.WithDamaged();
-        var made = archives.Find(Serves);
+        var made = await FindUsable(archives, served, now);
         if (made is null)
         {
             throw new StepException("the new backup is missing on its storage");
         }
 
-        var removed = await RemoveOldBackups(archives, made);
-        return new() { Backup = made.Point, RemovedBackups = removed is [] ? null : removed };
+        retention.Track(guest.Vmid, archives, isHealthy, made);
+        if (isHealthy)
+        {
+            await retention.Supersede(guest.Vmid, archives, policy.BackupsToKeep());
+        }
+
+        return new() { Backup = made.Point };
 
         async Task<string[]?> Command(bool wasCutOff)
         {
@@ -261,7 +281,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
 
             ThrowIfNotWanted(progress);
             var known = await backups.List();
-            if (known.Exists(Serves))
+            if (await FindUsable(known, served, now) is not null)
             {
                 return null;
             }
@@ -271,33 +291,69 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
                 throw new StepException($"no backup is made now: {whyShort}");
             }
 
-            return await new BackupCommand(guest, policy, owners, known).WithNotes(notes);
-        }
-
-        bool Serves(Archive archive)
-        {
-            // An agent of an earlier release may have begun it, with other notes.
-            if (archive.Notes?.Contains($"before update {update}", StringComparison.Ordinal) is true)
-            {
-                return !archive.IsDamaged;
-            }
-
-            var hours = policy.BackupHours ?? 24;
-            return archive.Verification is "ok" && archive.Point.At <= now && archive.Point.At > now.AddHours(-hours);
+            retention.Track(guest.Vmid, known, isHealthy);
+            return await new BackupCommand(guest, policy, owners, known) { Served = served }.WithNotes(notes);
         }
     }
 
-    // The choice is in the journal first: a backup that has lost its protection is not known as ours any more.
-    private async Task<List<string>> RemoveOldBackups(List<Archive> archives, Archive inUse)
+    private async Task<List<string>> ListServedStorages(GuestBackups backups)
     {
-        // The last healthy backup of a guest that is worse may be the oldest.
-        if (order.KeepsEarlier || (await guest.Read()).IsRollingBack)
+        var servers = new StorageServers(node.Host);
+        var served = new List<string>();
+        foreach (var storage in await backups.Storages())
         {
-            return [];
+            if (await servers.IsServedBy(storage, guest, order.Address))
+            {
+                served.Add(storage.Name);
+            }
         }
 
-        var unwanted = BackupRetention.Unwanted(archives, inUse, policy.BackupsToKeep(), node.Clock.GetUtcNow());
-        var chosen = await steps.Once("old-backups", string.Join('\n', unwanted));
-        return await BackupRetention.Remove(guest, chosen.Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        return served;
+    }
+
+    // The backup of this update or of its run, else a recent one that has passed verification.
+    private async Task<Archive?> FindUsable(List<Archive> archives, List<string> served, DateTimeOffset now)
+    {
+        var usable = archives.FindAll(archive => !archive.IsDamaged && !served.Contains(archive.Storage));
+        if (usable.Find(archive => IsBefore(archive, update) || IsOfRun(archive)) is { } ours)
+        {
+            return ours;
+        }
+
+        var oldest = now.AddHours(-(policy.BackupHours ?? 24));
+        var verified = usable.Find(archive => archive.Verification is "ok" && archive.Point.At <= now && archive.Point.At > oldest);
+        try
+        {
+            return verified is not null && await new GuestBackups(guest).IsOfThisGuest(verified) ? verified : null;
+        }
+        catch (StepException)
+        {
+            return null;
+        }
+
+        bool IsOfRun(Archive archive) =>
+            now - archive.Point.At < LongestRun && (order.SameBatch ?? []).Any(earlier => IsBefore(archive, earlier));
+
+        // An agent of an earlier release may have begun it, with other notes.
+        static bool IsBefore(Archive archive, JobId id) => archive.Notes?.Contains($"before update {id}", StringComparison.Ordinal) is true;
+    }
+
+    // Includes those that the sweep has removed since the last update, so that the server stops offering them.
+    private async Task<string[]?> TakeRemovedBackups()
+    {
+        const string Step = "removed-backups";
+        var removed = node.Backups.ListRemoved(guest.Vmid);
+        if (removed is [] && !steps.Has(Step))
+        {
+            return null;
+        }
+
+        var reported = (await steps.Once(Step, string.Join('\n', removed.Take(Evidence.MaxRemovedBackups)))).Split('\n');
+        foreach (var volume in reported)
+        {
+            node.Backups.Forget(guest.Vmid, volume);
+        }
+
+        return reported;
     }
 }

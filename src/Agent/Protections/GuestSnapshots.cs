@@ -47,8 +47,21 @@ internal sealed class GuestSnapshots(GuestType type, string text, GuestConf? par
         }
     }
 
+    /// <summary>The disks whose content a backup has.</summary>
+    public GuestDisk[] BackedUp => [.. Conf.Disks.Where(disk => !IsLeftOutOfBackups(disk))];
+
     /// <summary>The volumes that vzdump leaves out, and that come back empty.</summary>
-    public IEnumerable<GuestDisk> NotBackedUp => Conf.Disks.Where(IsLeftOutOfBackups);
+    public IEnumerable<GuestDisk> NotBackedUp => Conf.Disks.Where(disk => IsLeftOutOfBackups(disk) && StorageOf(disk) is not null);
+
+    /// <summary>The options of <c>qm set</c> that attach a VM's passed-through disks with backup=0, which qmrestore leaves out.</summary>
+    public string[] PassedThroughOptions
+    {
+        get
+        {
+            var disks = Conf.Disks.Where(disk => type is GuestType.Qemu && IsLeftOutOfBackups(disk) && StorageOf(disk) is null);
+            return [.. disks.SelectMany(disk => new[] { $"--{disk.Key}", Value(sections[0], disk.Key)! })];
+        }
+    }
 
     public string[] Storages => [.. Conf.Disks.Select(StorageOf).OfType<string>().Distinct()];
 
@@ -165,9 +178,9 @@ internal sealed class GuestSnapshots(GuestType type, string text, GuestConf? par
 
     private bool IsLeftOutOfBackups(GuestDisk disk)
     {
-        if (StorageOf(disk) is null)
+        if (type is GuestType.Lxc && StorageOf(disk) is null)
         {
-            return false;
+            return true;
         }
 
         var backup = SubKeys.Get(Value(sections[0], disk.Key), "backup").ToString();

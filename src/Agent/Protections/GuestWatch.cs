@@ -42,13 +42,23 @@ internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder o
         var snapshots = (await guest.Read()).Ours();
         if (keep)
         {
-            if (RestorePoint.Before(update, snapshots) is { } healthy)
+            var healthy = RestorePoint.Before(update, snapshots);
+            var lastGood = healthy ?? guest.Node.Backups.List(guest.Vmid).LastOrDefault(backup => backup.Point.At >= update.Time)?.Point;
+            if (lastGood is { Kept: false })
+            {
+                await new OwnersBackups(guest).ReportBackupOfBadUpdate(lastGood.At, until: null);
+            }
+
+            guest.Node.Backups.SetKept(guest.Vmid, isKept: true);
+            if (healthy is not null)
             {
                 await guest.Keep(healthy.Name);
             }
         }
         else if (prune)
         {
+            guest.Node.Backups.SetKept(guest.Vmid, isKept: false);
+
             // With keep_days 0 the later ones go too: their updates have only waited for this look.
             var own = Array.Find(snapshots, snapshot => snapshot.Name == RestorePoint.NameFor(update));
             var now = guest.Node.Clock.GetUtcNow();
@@ -81,8 +91,22 @@ internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder o
         }
     }
 
+    /// <summary>Reports a backup that the owner has of the state that a rollback has discarded. Returns the warning, or null.</summary>
+    public static async Task<string?> ReportBackupSince(PveGuest guest, string snapshot, DateTimeOffset? rolledBackAt)
+    {
+        if ((await guest.Placement()).Conf is null)
+        {
+            return null;
+        }
+
+        var since = Array.Find((await guest.Read()).Ours(), point => point.Name == snapshot)?.At;
+        return await new OwnersBackups(guest).ReportBackupOfBadUpdate(since, rolledBackAt);
+    }
+
     private static async Task Release(PveGuest guest, DateTimeOffset since)
     {
+        guest.Node.Backups.SetKept(guest.Vmid, isKept: false);
+
         // Also those that are not marked: a lock may have put their marking off.
         foreach (var snapshot in (await guest.Read()).Ours().Where(snapshot => snapshot.At >= since))
         {

@@ -2,8 +2,7 @@ using System.Globalization;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
-using NannyOrleans.Protocol.Ids;
-using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Protections;
 
@@ -20,6 +19,12 @@ internal sealed class OwnersBackups(PveGuest guest)
     private static readonly TimeSpan SnapshotTime = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan BackupWait = TimeSpan.FromMinutes(15);
 
+    // The usual time from the start of an update to its verdict, with some slack.
+    private static readonly TimeSpan UpdateTime = TimeSpan.FromMinutes(15);
+
+    // Counted from the job's start, so that the waits of a run's guests don't add up.
+    private static readonly TimeSpan LongestJobWait = TimeSpan.FromHours(1);
+
     private readonly PveNode node = guest.Node;
     private readonly BackupJobs jobs = new(guest.Node.Host, guest.Node.Name, guest.Node.Reads, guest.Node.Clock);
 
@@ -30,30 +35,6 @@ internal sealed class OwnersBackups(PveGuest guest)
 
     /// <summary>Lists the enabled jobs of this node, also those without this guest.</summary>
     public Task<BackupJob[]> All() => Known(jobs.Enabled(node.Stopping));
-
-    /// <summary>An option of a job, else of <c>/etc/vzdump.conf</c>; null when neither sets it.</summary>
-    public string? Option(BackupJob? job, string name)
-    {
-        if (job?[name] is { } own)
-        {
-            return own;
-        }
-
-        var lines = (HaFiles.Text(node.Host, "/etc/vzdump.conf") ?? string.Empty).Split('\n');
-        var line = lines.LastOrDefault(candidate => candidate.StartsWith($"{name}:", StringComparison.Ordinal));
-        return line?[(name.Length + 1)..].Trim() is [_, ..] value ? value : null;
-    }
-
-    /// <summary>The storage that a job writes to; null for one that writes to a plain directory.</summary>
-    public string? StorageOf(BackupJob job)
-    {
-        if (job["dumpdir"] is not null)
-        {
-            return null;
-        }
-
-        return Option(job, "storage") ?? (Option(job, "dumpdir") is null ? "local" : null);
-    }
 
     /// <summary>The next run that includes the guest; null when there is none.</summary>
     public async Task<BackupRun?> NextRun() =>
@@ -72,25 +53,49 @@ internal sealed class OwnersBackups(PveGuest guest)
             return next.Text;
         }
 
-        // The task of a job with several guests names none.
-        var lastBackup = NewestLog?.LastWriteTimeUtc ?? DateTime.UnixEpoch;
-        var isAhead = RunningTasks.On(node.Host).Any(task => task is { Type: "vzdump", Id: "" } && task.StartedAt > lastBackup);
-        return isAhead ? "a backup job runs, and has not come to this guest yet" : null;
+        return FindStartOfPendingJob() is null ? null : "a backup job runs, and has not come to this guest yet";
+    }
+
+    /// <summary>
+    /// Waits until a job that is running or about to start has saved the guest. It uses at most half of the time until
+    /// <paramref name="startBy"/>, because a job that always overlaps the maintenance window must not prevent all updates.
+    /// </summary>
+    public async Task WaitForJob(DateTimeOffset? startBy, JobProgress progress)
+    {
+        if (await TryNextRun() is not { } next)
+        {
+            return;
+        }
+
+        var now = node.Clock.GetUtcNow();
+        var latest = (now + ((startBy - now) / 2)) ?? DateTimeOffset.MaxValue;
+        var leavesNoGap = next.Following - next.At <= UpdateTime;
+        var isDue = next.At < now + UpdateTime && next.At < latest && !leavesNoGap;
+        if ((isDue ? next.At : FindStartOfPendingJob()) is not { } start)
+        {
+            return;
+        }
+
+        progress.WaitsFor(isDue ? $"the backup job {next.Job.Id}" : "a running backup job");
+        await node.Until(IsOver, UpdateTime + LongestJobWait);
+
+        async Task<bool> IsOver()
+        {
+            var time = node.Clock.GetUtcNow();
+            if (progress.Cancelled.IsCancellationRequested || time > latest || time > start + LongestJobWait)
+            {
+                return true;
+            }
+
+            return time > start + BackupJobs.StartDelay && FindStartOfPendingJob() is null
+                && (await guest.Placement()).Conf?.Lock is null;
+        }
     }
 
     /// <summary>Lets a job that is due just now begin before a snapshot. People choose the full hour for both.</summary>
     public async Task LetJobBegin(Action<string> waitsFor, CancellationToken wanted)
     {
-        BackupRun? next;
-        try
-        {
-            next = await NextRun();
-        }
-        catch (StepException)
-        {
-            return; // an update without its snapshot is the greater danger, and a backup that meets the lock is named afterwards
-        }
-
+        var next = await TryNextRun();
         if (next is null || next.At > node.Clock.GetUtcNow() + SnapshotTime)
         {
             return;
@@ -138,42 +143,60 @@ internal sealed class OwnersBackups(PveGuest guest)
         return $"a backup of guest {guest.Vmid} has failed because this task had locked it: run that backup again";
     }
 
-    /// <summary>Warns of what a restored guest lacks in the place of this one: jobs, and the paths that backups leave out.</summary>
-    public async Task<List<string>> LackedBy(Vmid restored)
+    /// <summary>Raises an alert if the owner's job saved the guest while it had a bad update, and returns the alert's text.</summary>
+    /// <param name="since">When the update began.</param>
+    /// <param name="until">When it was rolled back; null if the guest still has it.</param>
+    public async Task<string?> ReportBackupOfBadUpdate(DateTimeOffset? since, DateTimeOffset? until)
     {
-        var warnings = new List<string>();
+        if (since is null || NewestLog is not { } log || log.LastWriteTimeUtc < since || (await guest.Placement()).Conf is not { } conf)
+        {
+            return null;
+        }
+
+        // A backup that is still running is in no list yet.
+        var volume = string.Empty;
+        if (until is not null || conf.Lock is not "backup")
+        {
+            var archives = await new GuestBackups(guest).List();
+            var during = archives.Where(archive => archive.Point.At.AddSeconds(1) > since && (until is null || archive.Point.At <= until));
+            volume = during.FirstOrDefault(archive => !BackupRetention.IsOurs(archive))?.Point.Name;
+        }
+
+        if (volume is null)
+        {
+            return null;
+        }
+
+        var backup = volume is "" ? "the backup that ran during the update" : $"backup {volume}";
+        var text = $"{backup} may contain the bad update, so restoring it could bring the fault back";
+        node.Notes.Write(new(guest.Vmid, ProtectionNote.BadUpdateSaved, volume, text));
+        return text;
+    }
+
+    // The task of a job with several guests names none, so the guest's log tells whether the job has reached it.
+    private DateTimeOffset? FindStartOfPendingJob()
+    {
+        var lastBackup = NewestLog?.LastWriteTimeUtc ?? DateTime.UnixEpoch;
+        var pending = RunningTasks.On(node.Host).Where(task => task is { Type: "vzdump", Id: "" } && task.StartedAt > lastBackup);
+        return pending.FirstOrDefault()?.StartedAt;
+    }
+
+    private async Task<BackupRun?> TryNextRun()
+    {
         try
         {
-            var ofGuest = Array.FindAll(await All(), job => job.Includes(guest.Vmid));
-            var backups = ofGuest.Where(job => !job.Includes(restored)).Select(job => $"backup job {job.Id}");
-            var replications = ConfigSection.Parse(await node.Text("/etc/pve/replication.cfg"))
-                .Where(job => job.Id.StartsWith($"{guest.Vmid}-", StringComparison.Ordinal)).Select(job => $"replication {job.Id}");
-            Warn($"set up for guest {restored} what only the old guest has", backups.Concat(replications));
-            if ((await guest.Read()).Type is GuestType.Lxc)
-            {
-                var paths = ofGuest.SelectMany(job => job.Values("exclude-path")).Append(Option(null, "exclude-path")).OfType<string>();
-                Warn("copy from the old guest what backups leave out", paths.Distinct());
-            }
+            return await NextRun();
         }
-        catch (StepException failure)
+        catch (StepException)
         {
-            warnings.Add($"check that guest {restored} is in your backup jobs ({failure.Message})");
-        }
-
-        return warnings;
-
-        void Warn(string advice, IEnumerable<string> names)
-        {
-            if (string.Join(", ", names) is [_, ..] list)
-            {
-                warnings.Add(PlainText.Of($"{advice}: {list}"));
-            }
+            return null; // a missing update or snapshot is the greater danger, and a backup that overlaps is reported afterwards
         }
     }
 
     private DateTimeOffset GivesUpAt(BackupRun run)
     {
-        var isSet = int.TryParse(Option(run.Job, "lockwait"), CultureInfo.InvariantCulture, out var minutes);
+        var lockWait = new VzdumpSettings(node.Host).Option(run.Job, "lockwait");
+        var isSet = int.TryParse(lockWait, CultureInfo.InvariantCulture, out var minutes);
         return run.At.AddMinutes(isSet ? Math.Clamp(minutes, 0, 1_000_000) : UsualLockWaitMinutes);
     }
 

@@ -5,7 +5,7 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Agent.Protections;
 
 /// <summary>Removes the snapshots or backups that the server names, if they are ours and not needed. May be repeated.</summary>
-internal sealed class PointRemoval(PveGuest guest, JobSteps steps)
+internal sealed class PointRemoval(PveGuest guest)
 {
     /// <summary>Says why no snapshot of a guest is removed for its move; null when all of ours may go.</summary>
     public static string? AgainstMove(GuestSnapshots file, DateTimeOffset now)
@@ -47,9 +47,9 @@ internal sealed class PointRemoval(PveGuest guest, JobSteps steps)
             await RemoveSnapshots([.. byKind[true]], job.ForMove);
         }
 
-        foreach (var (index, volume) in byKind[false].Index())
+        foreach (var volume in byKind[false])
         {
-            await RemoveBackup(volume, $"backup-{index}-is-ours");
+            await RemoveBackup(volume);
         }
     }
 
@@ -85,38 +85,28 @@ internal sealed class PointRemoval(PveGuest guest, JobSteps steps)
         }
     }
 
-    // That it is ours is in the journal first: a backup that has lost its protection is not known as ours any more.
-    private async Task RemoveBackup(string volume, string step)
+    private async Task RemoveBackup(string volume)
     {
         var storage = volume.Split(':')[0];
-        var backups = new GuestBackups(guest, storage);
-        if (await backups.Storages() is [])
+        if (await new GuestBackups(guest, storage).Storages() is [])
         {
             throw new StepException($"this host has no storage {PlainText.Of(storage, 100)} for backups");
         }
 
-        if (await backups.IsGone(volume))
+        var result = await new BackupRemoval(guest, volume).Run();
+        if (result is BackupRemovalResult.NotOurs)
         {
-            return;
+            throw new StepException(
+                $"backup {volume} is yours: NannyOrleans has not made it for this guest, or its notes or its protection were changed. "
+                + "Remove it in Proxmox VE");
         }
 
-        if (!steps.Has(step))
+        if (result is BackupRemovalResult.LeftToPruneJob)
         {
-            var archive = (await backups.WithDamaged()).Find(candidate => candidate.Point.Name == volume)
-                ?? throw new StepException($"storage {storage} does not answer");
-            if (!BackupRetention.IsOurs(archive))
-            {
-                throw new StepException(
-                    $"backup {volume} is yours: NannyOrleans has not made it, or its notes or its protection were changed. "
-                    + "Remove it in Proxmox VE");
-            }
-
-            await steps.Once(step, volume);
+            throw new StepException(
+                $"the Backup Server's token may not delete backups. {volume} is no longer protected, so a prune job there can remove it");
         }
 
-        if (await BackupRetention.Remove(guest, [volume]) is [])
-        {
-            throw new StepException($"backup {volume} could not be removed. A Backup Server's token needs Datastore.Prune for that");
-        }
+        guest.Node.Backups.Forget(guest.Vmid, volume);
     }
 }

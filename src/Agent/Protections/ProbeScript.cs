@@ -1,10 +1,12 @@
+using NannyOrleans.Protocol.Protections;
+
 namespace NannyOrleans.Agent.Protections;
 
 /// <summary>The probes that run inside a guest.</summary>
 internal static class ProbeScript
 {
     /// <summary>The probe that a guest has when this product's server runs in it.</summary>
-    public const string Server = "NannyOrleans server";
+    public const string Server = ProbeResult.Server;
 
     /// <summary>The probe that no package is half installed.</summary>
     public const string Packages = "packages";

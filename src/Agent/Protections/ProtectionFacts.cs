@@ -27,6 +27,28 @@ internal sealed class ProtectionFacts(Host host, TimeProvider clock)
         return [.. guests.Select(guest => Complete(guest, files.GetValueOrDefault(guest.Vmid), storages, figures))];
     }
 
+    /// <summary>Marks the guests for whose backups the owner has to choose a storage.</summary>
+    public async Task<IReadOnlyList<GuestSeen>> AddBackupTargets(
+        IReadOnlyList<GuestSeen> guests, IReadOnlyList<StorageCfg>? storages, BackupJobs jobs, CancellationToken cancellationToken)
+    {
+        if (storages is null || !storages.Any(storage => storage.TakesBackups))
+        {
+            return guests;
+        }
+
+        try
+        {
+            var targets = new BackupTargets(host, await jobs.Enabled(cancellationToken));
+            return [.. guests.Select(guest => guest with { NeedsBackupStorage = HasNone(guest.Vmid) })];
+
+            bool HasNone(Vmid vmid) => targets.ListJobStorages(vmid) is [] && targets.ListLocal(vmid, storages) is [];
+        }
+        catch (IOException)
+        {
+            return guests; // the backup itself is refused while the jobs can't be read
+        }
+    }
+
     private static string[] Datasets(GuestSnapshots file, IReadOnlyList<StorageCfg>? storages) =>
         [.. file.Conf.Disks.Select(new SnapshotCost(file.Type, file.Conf, storages).DatasetOf).OfType<string>()];
 

@@ -77,6 +77,12 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             await guest.UntilQuorate();
         }
 
+        var isBeforeUpdate = job is PatchJob { RestartServices: not { Alone: true } } or ProtectGuest { MayWait: true };
+        if (isBeforeUpdate && saving is not null && order.Policy.Saves() && !steps.IsResumed)
+        {
+            await saving.WaitForBackupJob(job.StartBy, progress);
+        }
+
         var runs = new UpdateRuns(entry, steps, patches, vms, progress, clock, stopping);
         try
         {
@@ -240,7 +246,12 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 string?[] warnings = [owed.Warning(done), await GuestWatch.AfterRollback(guest, back.To, done)];
                 if (done.RestoredAs is { } restored)
                 {
-                    warnings = [.. warnings, .. await new OwnersBackups(guest).LackedBy(restored)];
+                    guest.Node.Backups.SetKept(guest.Vmid, isKept: false);
+                    warnings = [.. warnings, .. await new BackupJobMembership(guest.Node).HandOver(guest, restored, back.MoveBackupJobs)];
+                }
+                else if (done.RolledBack)
+                {
+                    warnings = [.. warnings, await GuestWatch.ReportBackupSince(guest, back.To, steps.EndedAt("rollback"))];
                 }
 
                 var warning = string.Join("; ", warnings.OfType<string>());
@@ -275,7 +286,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
 
             if (job is RemoveRestorePoints removal)
             {
-                await new PointRemoval(guest, steps).Run(removal);
+                await new PointRemoval(guest).Run(removal);
             }
 
             var hostRestarted = entry.Started!.BootId != host.BootId();

@@ -23,6 +23,13 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
         return new(file.Type, file.Text);
     }
 
+    /// <summary>Reads its configuration on whichever node of the cluster has the guest now.</summary>
+    public async Task<GuestSnapshots> ReadOnAnyNode()
+    {
+        var current = (await Placement()).On ?? Node.Name;
+        return await (this with { Node = Node with { Name = current } }).Read();
+    }
+
     public async Task<GuestProcess> Process() => await new GuestProcesses(Node.Host).Find((await Read()).Type, Vmid, Node.Stopping);
 
     public async Task<bool> IsStopped() => (await Process()).Status is GuestStatus.Stopped;

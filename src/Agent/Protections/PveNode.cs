@@ -13,6 +13,8 @@ internal sealed record PveNode(Host Host, NodeName Name, BoundedReads Reads, Tim
 {
     public ProtectionNotes Notes => new(Host, Clock);
 
+    public BackupLedger Backups => new(Host);
+
     public Task<T> Read<T>(Func<T> read) => Reads.Read(Host.At("/etc/pve"), read, Stopping);
 
     public async Task<IReadOnlyList<StorageCfg>> Storages() =>

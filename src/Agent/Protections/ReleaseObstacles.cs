@@ -171,7 +171,7 @@ internal static class ReleaseObstacles
         }
 
         var only = policy?.Storage;
-        if (storages.Any(storage => storage.Content.Contains("backup") && !storage.Disabled && (only is null || storage.Name == only)))
+        if (storages.Any(storage => storage.TakesBackups && (only is null || storage.Name == only)))
         {
             return null;
         }

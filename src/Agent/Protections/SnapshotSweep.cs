@@ -4,12 +4,13 @@ using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Protections;
 
 /// <summary>
-/// Removes our snapshots at their end or when their storage runs short, and the notes that are over, with or without a server.
+/// Removes our snapshots and backups when they expire or their storage runs short, and ends resolved alerts, with or without a server.
 /// </summary>
 internal sealed partial class SnapshotSweep(PveNode node, JobRuntime jobs, ILogger logger)
 {
@@ -18,6 +19,12 @@ internal sealed partial class SnapshotSweep(PveNode node, JobRuntime jobs, ILogg
 
     // Where the storage can't be asked whether a person has cleaned up.
     private static readonly TimeSpan LeftNoteLasts = TimeSpan.FromDays(14);
+
+    // By then the guest usually has several newer backups.
+    private static readonly TimeSpan BadBackupNoteLasts = TimeSpan.FromDays(7);
+
+    private readonly BackupSweep backups = new(node);
+    private readonly BackupJobMembership membership = new(node);
 
     public async Task Run(TimeSpan interval)
     {
@@ -48,6 +55,27 @@ internal sealed partial class SnapshotSweep(PveNode node, JobRuntime jobs, ILogg
             {
                 await Try(() => SweepGuest(guest, file, storages, isShort: file.Storages.Intersect(full).Any()));
             }
+
+            if (SpareTags.Kept(file.Conf.Tags) is { } restored)
+            {
+                await jobs.WhenIdle(guest.Vmid, () => Try(() => CheckBackupJobs(guest, restored)));
+            }
+        }
+
+        foreach (var backup in await backups.ListDue(storages, full))
+        {
+            await jobs.WhenIdle(backup.Vmid, () => Try(() => backups.Remove(backup)));
+        }
+    }
+
+    // Also finds the restores of earlier agents, and those during which the jobs could not be read.
+    private async Task CheckBackupJobs(PveGuest spare, Vmid restored)
+    {
+        var placement = await new PveGuest(node, restored).Placement();
+        var isReplaced = placement.On is not null && SpareTags.Kept(placement.Conf?.Tags) is null;
+        if (isReplaced && (await spare.Process()).Status is not GuestStatus.Running)
+        {
+            await membership.RaiseAlerts(spare.Vmid, restored);
         }
     }
 
@@ -78,7 +106,15 @@ internal sealed partial class SnapshotSweep(PveNode node, JobRuntime jobs, ILogg
         bool isOver;
         if (note.Kind is ProtectionNote.Left)
         {
-            isOver = await IsGoneFromZfs(stored.ZfsSnapshots) ?? (age > LeftNoteLasts);
+            isOver = await IsGoneFromZfs(stored.ZfsSnapshots) ?? (age > LeftNoteLasts || await backups.IsGone(note));
+        }
+        else if (note.Kind is ProtectionNote.BadUpdateSaved)
+        {
+            isOver = age > BadBackupNoteLasts || await backups.IsGone(note);
+        }
+        else if (note.Kind is ProtectionNote.MissingFromJob)
+        {
+            isOver = await membership.IsResolved(note);
         }
         else if ((await guest.Placement()).Conf is not { } conf)
         {
@@ -169,6 +205,6 @@ internal sealed partial class SnapshotSweep(PveNode node, JobRuntime jobs, ILogg
     [LoggerMessage(2041, LogLevel.Information, "Guest {Vmid}: its due snapshots are removed", EventName = "SnapshotsRemoved")]
     private partial void LogRemoved(Vmid vmid);
 
-    [LoggerMessage(2042, LogLevel.Warning, "Due snapshots could not be removed, retrying: {Reason}", EventName = "SnapshotsNotRemoved")]
+    [LoggerMessage(2042, LogLevel.Warning, "The cleanup of restore points failed, retrying: {Reason}", EventName = "SnapshotsNotRemoved")]
     private partial void LogNotRemoved(string reason);
 }

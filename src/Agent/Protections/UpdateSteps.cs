@@ -202,6 +202,11 @@ internal sealed class Judge : IUpdateStep
             await update.Warn(() => update.Guest!.Keep(update.Evidence.Snapshot!.Name));
         }
 
+        if (update is { Guest: not null, Evidence.Failed: [_, ..] })
+        {
+            await update.Warn(() => ReviewBackups(update, update.Guest));
+        }
+
         if (sequel is PostUpdateAction.RollBack)
         {
             return;
@@ -218,6 +223,25 @@ internal sealed class Judge : IUpdateStep
         }
 
         await update.StartAfterBoot();
+    }
+
+    private static async Task ReviewBackups(ProtectedUpdate update, PveGuest guest)
+    {
+        var evidence = update.Evidence;
+        if (evidence.LeavesWorse())
+        {
+            guest.Node.Backups.SetKept(guest.Vmid, isKept: true);
+            if (evidence.Backup is { } backup && guest.Node.Backups.Find(guest.Vmid, backup.Name) is null)
+            {
+                update.Warn($"protect backup {backup.Name} in Proxmox VE until the guest is fixed, or your retention may prune it");
+            }
+        }
+
+        if (!evidence.IsCleared())
+        {
+            var rolledBackAt = evidence.RolledBack ? update.Journal.EndedAt("rollback") : null;
+            update.Warn(await new OwnersBackups(guest).ReportBackupOfBadUpdate(update.Installation.End!.StartedAt, rolledBackAt));
+        }
     }
 
     // What an earlier update broke has "failed before", so this one passes its probes.

@@ -28,6 +28,5 @@ internal static class UpgradeKeeping
     public static bool Keeps(RestorePoint snapshot, DateTimeOffset now) => IsMarked(snapshot.Owner) && now <= snapshot.Until;
 
     /// <summary>True for a backup that no later update may remove yet.</summary>
-    public static bool Keeps(Archive backup, DateTimeOffset now) =>
-        IsMarked(backup.Notes?.TrimEnd()) && now <= backup.Point.At.AddDays(Days);
+    public static bool Keeps(TrackedBackup backup, DateTimeOffset now) => backup.IsOfUpgrade && now <= backup.Point.At.AddDays(Days);
 }

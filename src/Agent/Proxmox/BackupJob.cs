@@ -15,6 +15,8 @@ internal sealed record BackupJob(JsonElement Row, IReadOnlyDictionary<Vmid, stri
 
     public string Id => PlainText.Of(this["id"] ?? "without a name", 60);
 
+    public bool IsEnabled => this["enabled"] is not "0";
+
     /// <summary>The value of an option; null when the job does not set it.</summary>
     public string? this[string option] => Values(option) is [var first, ..] ? first : null;
 
@@ -34,6 +36,9 @@ internal sealed record BackupJob(JsonElement Row, IReadOnlyDictionary<Vmid, stri
         var takesAll = IsSet(Row, "all") || this["exclude"] is not null;
         return takesAll && !Lists("exclude", vmid);
     }
+
+    /// <summary>True when the owner has excluded the guest by its ID.</summary>
+    public bool Excludes(Vmid vmid) => Lists("exclude", vmid) && !Includes(vmid);
 
     /// <summary>The arguments of vzdump that make a backup as this job does.</summary>
     public string[] Options() => [.. TakenOptions.SelectMany(option => Values(option).Select(value => $"--{option}={value}"))];

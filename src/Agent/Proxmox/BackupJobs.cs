@@ -36,7 +36,11 @@ internal sealed class BackupJobs(Host host, NodeName node, BoundedReads reads, T
     private (string Files, JsonElement Rows) listed = (string.Empty, default);
 
     /// <summary>Lists the jobs that are enabled and run on this node.</summary>
-    public async Task<BackupJob[]> Enabled(CancellationToken cancellationToken)
+    public async Task<BackupJob[]> Enabled(CancellationToken cancellationToken) =>
+        Array.FindAll(await ListAll(cancellationToken), job => job.IsEnabled && (job["node"] ?? node.Value) == node.Value);
+
+    /// <summary>Lists all jobs of the cluster.</summary>
+    public async Task<BackupJob[]> ListAll(CancellationToken cancellationToken)
     {
         var files = await Read("jobs.cfg", cancellationToken) + await Read("vzdump.cron", cancellationToken);
         if (!files.Split('\n').Any(line => !line.StartsWith('#') && line.Contains("vzdump", StringComparison.Ordinal)))
@@ -50,8 +54,7 @@ internal sealed class BackupJobs(Host host, NodeName node, BoundedReads reads, T
         }
 
         var pools = UserCfg.Pools(await Read("user.cfg", cancellationToken));
-        var jobs = Items(listed.Rows).Select(row => new BackupJob(row, pools));
-        return [.. jobs.Where(job => job["enabled"] is not "0" && (job["node"] ?? node.Value) == node.Value)];
+        return [.. Items(listed.Rows).Select(row => new BackupJob(row, pools))];
     }
 
     /// <summary>Lists the next run of each of some jobs, the earliest first. A run counts until its task must have shown.</summary>

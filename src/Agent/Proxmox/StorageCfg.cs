@@ -28,8 +28,13 @@ internal sealed record StorageCfg(string Name, string Type, IReadOnlyList<string
     /// <summary>The directory of a storage that is one, or is mounted on one; null for others.</summary>
     public string? Path { get; private init; }
 
+    /// <summary>The name or address of the server of a network storage; null for others.</summary>
+    public string? Server { get; private init; }
+
     /// <summary>The most protected backups of one guest; null when root has no limit.</summary>
     public int? MaxProtectedBackups { get; private init; }
+
+    public bool TakesBackups => Content.Contains("backup") && !Disabled;
 
     /// <summary>Reads the storages that <paramref name="node"/> has.</summary>
     public static IReadOnlyList<StorageCfg> Parse(string text, NodeName node) => [.. Parse(text).Where(one => one.IsOn(node)).Take(Inventory.MaxItems)];
@@ -64,6 +69,7 @@ internal sealed record StorageCfg(string Name, string Type, IReadOnlyList<string
         Dataset = section.Type is "zfspool" ? section["pool"] : null,
         Sparse = section.IsOn("sparse"),
         Path = section["path"],
+        Server = section["server"],
         MaxProtectedBackups = int.TryParse(section["max-protected-backups"], CultureInfo.InvariantCulture, out var most) && most >= 0
             ? most
             : null,

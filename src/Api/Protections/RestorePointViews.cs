@@ -34,11 +34,19 @@ internal static class RestorePointViews
             warning = $"It was made while the guest was worse, so going back to it does not fix the guest. {warning}";
         }
 
+        if (option.RewindsServer())
+        {
+            warning += " The NannyOrleans server runs in this guest and will be offline for a moment. It forgets everything it has "
+                + "stored there since then, including task results, holds and changed settings for other machines.";
+        }
+
         return new(point.Name, kind, point.At, point.Until, point.Owner, point.Obstacle, undoes, warning)
         {
             Kept = point.Kept,
             Default = option.IsDefault,
             Note = NoteOf(option),
+            Holds = option.ListHolds(now),
+            RewindsServer = option.RewindsServer(),
             RemovalWarning = PointRemovals.Warning(option, all, guest),
             RemovalObstacle = PointRemovals.Obstacle(option, guest)?.Message,
         };

@@ -90,7 +90,8 @@ internal static class RollbackEndpoints
         }
 
         var now = clock.GetUtcNow();
-        return await Queue(await grains.PrepareRollback(PatchStart.NewId(now), target, to.Trim(), who.Name, now), log);
+        var movesJobs = body.Value.MoveBackupJobs is true;
+        return await Queue(await grains.PrepareRollback(PatchStart.NewId(now), target, to.Trim(), who.Name, now, movesJobs), log);
     }
 
     internal static async Task<IResult> List(

@@ -307,7 +307,7 @@ public sealed record PatchView : PatchOptions
 
     private static string? Unprotected(OperationRecord operation) => operation switch
     {
-        { Mode: not PatchMode.Apply } or { ExitCode: null } => null,
+        { Mode: not PatchMode.Apply } or { ExitCode: null } or { Failure.Code: "result-lost" } => null,
         { Evidence.Unprotected: { } reason } => $"Installed without a snapshot or backup: {reason}.",
         { Evidence: null, Protection: { } asked } when asked.Saves() || asked.Probes is [_, ..] =>
             "Installed without a snapshot, backup or probes: the agent is too old for them.",

@@ -22,6 +22,12 @@ public sealed record RestorePointView(
     /// <summary>Of a guest that is worse: how it was at that point. Null when nothing is to say.</summary>
     public string? Note { get; init; }
 
+    /// <summary>The packages that going back puts on hold, with <c>*</c> for all.</summary>
+    public IReadOnlyList<string>? Holds { get; init; }
+
+    /// <summary>True when this server runs in the guest, and forgets everything since this restore point.</summary>
+    public bool RewindsServer { get; init; }
+
     /// <summary>What its removal costs, for the person who decides.</summary>
     public string? RemovalWarning { get; init; }
 

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Text.Json.Serialization;
 
 namespace NannyOrleans.Contracts.Protections;
 
@@ -7,5 +8,12 @@ namespace NannyOrleans.Contracts.Protections;
 /// <param name="To">The name of one of its restore points.</param>
 public sealed record RollbackRequest([property: Required] string? AgentId = null, [property: Required] string? To = null) : IAudited
 {
+    /// <summary>
+    /// When restoring a backup: whether the new guest replaces the old one in the backup jobs that name it by its ID. Otherwise no job is
+    /// changed, and an alert stays open until you have done that.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? MoveBackupJobs { get; init; }
+
     string? IAudited.AuditTarget => AgentId;
 }

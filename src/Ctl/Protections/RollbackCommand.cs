@@ -15,6 +15,12 @@ internal static class RollbackCommand
     private const int NamedInTable = 2;
     private const int NamedInQuestion = 20;
 
+    private static readonly Option<bool> MoveBackupJobs = new("--move-backup-jobs")
+    {
+        Description = "When restoring a backup, replace the old guest with the new one in your Proxmox VE backup jobs.",
+        Arity = ArgumentArity.Zero,
+    };
+
     /// <summary>The columns of <c>--list</c>. Other forms than the table have all packages.</summary>
     internal static Column<RestorePointView>[] Columns =>
     [
@@ -49,7 +55,7 @@ internal static class RollbackCommand
             return await GoBack(call, name, Choose(name, points, call.Parsed.GetValue(to)).Value);
         });
         command.Arguments.Add(guest);
-        return NamedThings.With(command, to, list, Consent.Yes, Listing.Option);
+        return NamedThings.With(command, to, list, MoveBackupJobs, Consent.Yes, Listing.Option);
     }
 
     /// <summary>Finds the point that a person has named, or else the one that the server proposes.</summary>
@@ -79,13 +85,18 @@ internal static class RollbackCommand
         var undone = point.Undoes;
         if (undone.Count > 0)
         {
-            lines.Add("Undone and held:");
+            lines.Add("These updates are undone:");
             lines.AddRange(undone.Take(NamedInQuestion).Select(package => $"  {package}"));
         }
 
         if (undone.Count > NamedInQuestion)
         {
             lines.Add($"  and {undone.Count - NamedInQuestion} more; --list --output yaml shows all");
+        }
+
+        if (point.Holds is [_, ..] held)
+        {
+            lines.Add($"Held afterwards: {(held is ["*"] ? "all packages" : Wording.FirstOf(held, NamedInQuestion))}");
         }
 
         return lines.Select(line => Safe.Line(line));
@@ -105,6 +116,32 @@ internal static class RollbackCommand
         return Wording.FirstOf([.. names.Select(name => TableLayout.Cut(name, 20))], NamedInTable);
     }
 
+    private static bool ShouldMoveJobs(ParseResult parsed, RestorePointView point)
+    {
+        if (point.Kind is not "backup" || parsed.GetValue(MoveBackupJobs) || parsed.GetValue(Consent.Yes))
+        {
+            return parsed.GetValue(MoveBackupJobs);
+        }
+
+        Console.Error.Write("Replace the old guest with the restored one in your backup jobs? [Y/n] ");
+        return Console.ReadLine()?.Trim() is "" or ['y' or 'Y', ..];
+    }
+
+    private static async Task<IReadOnlyList<TaskSeen>> ReadTask(Invocation call, TaskSeen task, RestorePointView point)
+    {
+        try
+        {
+            return await TaskSeen.Read(call.Server, "operations", [task], call.Cancellation);
+        }
+        catch (CtlFailure failure) when (failure.IsNotFound && point.RewindsServer)
+        {
+            throw new CtlFailure("The server is back with its earlier data, and the agent has not reported the result yet.", failure)
+            {
+                IsAway = true,
+            };
+        }
+    }
+
     private static async Task<string> GoBack(Invocation call, string name, RestorePointView point)
     {
         foreach (var line in Warning(point))
@@ -117,9 +154,10 @@ internal static class RollbackCommand
             throw new CtlFailure($"{name} stays as it is.");
         }
 
-        var started = new TaskSeen(await call.Post<TaskView>("api/rollbacks", Body.Of(new RollbackRequest(name, point.Name))));
+        var request = new RollbackRequest(name, point.Name) { MoveBackupJobs = ShouldMoveJobs(call.Parsed, point) ? true : null };
+        var started = new TaskSeen(await call.Post<TaskView>("api/rollbacks", Body.Of(request)));
         var tasks = await TaskWait.OnStandardError().ForAll(
-            $"Rolling {name} back", () => TaskSeen.Read(call.Server, "operations", [started], call.Cancellation), call.Cancellation);
+            $"Rolling {name} back", () => ReadTask(call, started, point), call.Cancellation);
         var ended = tasks[0];
         if (!ended.IsGood)
         {

@@ -91,11 +91,27 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         ["removal-failed"] = new(
             "Snapshots or backups could not be removed",
-            "Remove it with the storage's own tool, such as zfs destroy, lvremove or rbd snap rm. On ZFS, look for holds and clones. "
+            "Remove a backup in Proxmox VE, after turning its protection off. Remove a snapshot with the storage's own tool, such as "
+            + "zfs destroy, lvremove or rbd snap rm. On ZFS, look for holds and clones. "
             + "Never delete a member of a volume chain: move the disk to another storage instead.")
         {
-            Begins = "when a removal has failed. It names the volumes on which a snapshot may be left.",
-            Ends = "when ZFS no longer lists the snapshot. On other storages it ends after 14 days.",
+            Begins = "when a removal has failed. It names the backup, or the volumes on which a snapshot may be left.",
+            Ends = "when ZFS no longer lists the snapshot, or within an hour of the backup's removal. Otherwise it ends after 14 days.",
+        },
+        ["missing-from-backup-job"] = new(
+            "Restored guests are missing from backup jobs",
+            "In Proxmox VE, edit the job under Datacenter > Backup and select the restored guest instead of the old one. Until then, "
+            + "each run saves the stopped guest and prunes its good backups.")
+        {
+            Begins = "after a restore, for each enabled backup job that selects the old guest but not the restored one.",
+            Ends = "when the job includes the restored guest. If the job was deleted or disabled, any other job will do.",
+        },
+        ["backup-of-bad-update"] = new(
+            "Backups may contain a bad update",
+            "Back the guest up again once it is healthy. If you need to restore it before then, choose a backup from before the update.")
+        {
+            Begins = "when an update fails its health checks or is rolled back, and one of your backups was made in the meantime.",
+            Ends = "within an hour of the backup's removal, or after 7 days.",
         },
         [SnapshotAlerts.FillsStorage] = new(
             "Kept snapshots fill a storage",

@@ -26,6 +26,9 @@ public sealed class SnapshotAlerts(ClusterView cluster, IReadOnlyDictionary<stri
     // Its removal waits for the VM's next update, which may be monthly.
     private static readonly TimeSpan Qcow2OverdueAfter = TimeSpan.FromDays(35);
 
+    private static readonly string[] NoteKinds =
+        [ProtectionNote.Frozen, ProtectionNote.Left, ProtectionNote.MissingFromJob, ProtectionNote.BadUpdateSaved];
+
     /// <summary>All that is the matter now.</summary>
     public IReadOnlyList<Alert> Find(DateTimeOffset now)
     {
@@ -35,8 +38,8 @@ public sealed class SnapshotAlerts(ClusterView cluster, IReadOnlyDictionary<stri
             var guests = (node.Guests ?? []).Where(guest => guest.DeletedAt is null).ToArray();
             foreach (var note in (node.Host?.ProtectionNotes ?? []).Take(ProtectionNote.Most))
             {
-                var guest = Array.Find(guests, candidate => candidate.Vmid == note.Vmid);
-                if (guest is not null && note.Kind is ProtectionNote.Frozen or ProtectionNote.Left)
+                var guest = Array.Find(guests, candidate => candidate.Vmid == note.Vmid) ?? FindMigrated(note);
+                if (guest is not null && NoteKinds.Contains(note.Kind))
                 {
                     var level = note.Kind is ProtectionNote.Frozen ? AlertLevel.Error : AlertLevel.Warning;
                     alerts.Add(Of(note.Kind, level, node, guest, note.About, note.Text));
@@ -47,6 +50,18 @@ public sealed class SnapshotAlerts(ClusterView cluster, IReadOnlyDictionary<stri
         }
 
         return [.. alerts.DistinctBy(alert => alert.Key)];
+    }
+
+    // A migration thaws a guest, but doesn't fix its backups.
+    private GuestView? FindMigrated(ProtectionNote note)
+    {
+        if (note.Kind is ProtectionNote.Frozen)
+        {
+            return null;
+        }
+
+        return cluster.Nodes.SelectMany(node => node.Guests ?? [])
+            .FirstOrDefault(guest => guest.Vmid == note.Vmid && guest.DeletedAt is null);
     }
 
     private IEnumerable<Alert> OfSnapshots(NodeView node, GuestView guest, DateTimeOffset now)

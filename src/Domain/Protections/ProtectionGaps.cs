@@ -167,7 +167,7 @@ public static class ProtectionGaps
     private static Obstacle? OfStorages(Protection policy, GuestSeen guest, NodeView host)
     {
         var noSnapshot = guest.NoSnapshot;
-        var noBackup = guest.NoBackup ?? WhyNoBackup(policy, host);
+        var noBackup = guest.NoBackup ?? WhyNoBackup(policy, guest, host);
         var triesSnapshot = policy.Method is not ProtectionMethod.Backup;
         var triesBackup = policy.Method is not ProtectionMethod.Snapshot;
         if ((triesSnapshot && noSnapshot is null) || (triesBackup && noBackup is null))
@@ -187,8 +187,9 @@ public static class ProtectionGaps
         if (triesBackup)
         {
             causes.Add($"no backup can be made ({noBackup})");
-            repairs.Add(
-                guest.NoBackup is null ? $"Add or enable a storage for backups on {host.Name}." : "Remove the cause in Proxmox VE.");
+            var lacksJob = guest.NeedsBackupStorage && policy.Storage is null;
+            var addStorage = lacksJob ? "Add it to a backup job in Proxmox VE." : $"Add or enable a storage for backups on {host.Name}.";
+            repairs.Add(guest.NoBackup is null ? addStorage : "Remove the cause in Proxmox VE.");
         }
 
         if (noSnapshot is null)
@@ -208,7 +209,7 @@ public static class ProtectionGaps
         return new(string.Join(", and ", causes), alternatives, repairs);
     }
 
-    private static string? WhyNoBackup(Protection policy, NodeView host)
+    private static string? WhyNoBackup(Protection policy, GuestSeen guest, NodeView host)
     {
         if (host.Means?.BackupStorages is not { } storages)
         {
@@ -218,6 +219,11 @@ public static class ProtectionGaps
         if (policy.Storage is { } named && !storages.Contains(named))
         {
             return $"{host.Name} has no enabled storage for backups named {named}";
+        }
+
+        if (policy.Storage is null && guest.NeedsBackupStorage)
+        {
+            return "it is in no backup job, and no local storage is meant for its backups";
         }
 
         return storages.Count is 0 ? $"{host.Name} has no enabled storage for backups" : null;

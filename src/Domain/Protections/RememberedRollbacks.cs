@@ -126,6 +126,32 @@ public static class RememberedRollbacks
         return hold with { Target = new(machine, null, node), AgentId = agentInside?.Value ?? $"{machine}/{node}" };
     }
 
+    /// <summary>Finds the learned hold of a whole update, which the narrower hold of that update's rollback replaces.</summary>
+    public static ExceptionRecord? FindReplacedHold(RollbackSeen rollback, OperationRecord operation, IEnumerable<ExceptionRecord> holds)
+    {
+        if (rollback.Result?.Update is not { } update || rollback.Undone is not { } undone || undone.Hold.Value == update.Value)
+        {
+            return null;
+        }
+
+        return holds.FirstOrDefault(hold => hold.Id.Value == update.Value && hold.CreatedBy == operation.RequestedBy);
+    }
+
+    /// <summary>Creates the report that ends a lost rollback task; null when the agent remembers no result.</summary>
+    public static JobReport? CreateReport(RollbackSeen rollback)
+    {
+        if (rollback.Result is not { } result)
+        {
+            return null;
+        }
+
+        return new(rollback.Job, JobOutcome.Succeeded, null)
+        {
+            CompletedAt = result.At,
+            Evidence = new() { RolledBack = true, RestoredAs = rollback.RestoredAs, StillFailing = result.StillFailing },
+        };
+    }
+
     /// <summary>True for a job that installs updates.</summary>
     public static bool Installs(OutboxEntry entry) => entry.Job is PatchJob { Mode: PatchMode.Apply };
 

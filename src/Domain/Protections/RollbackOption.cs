@@ -133,8 +133,24 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
         return null;
     }
 
+    /// <summary>True when a health check has found this server running in the guest.</summary>
+    public bool RewindsServer() =>
+        Undone.Append(Update).Any(update => update?.Evidence?.Before?.Any(probe => probe.Name is ProbeResult.Server) is true);
+
+    /// <summary>Lists the packages that <see cref="Prepare"/> would hold.</summary>
+    public IReadOnlyList<string> ListHolds(DateTimeOffset now)
+    {
+        if (Undone is not [var newest, ..])
+        {
+            return [];
+        }
+
+        var rollback = newest with { Id = newest.Id.Derive("preview"), Work = WorkKind.Rollback };
+        return RollbackHolds.Of(rollback, Undone, [], now)?.PackageNames ?? [];
+    }
+
     /// <summary>The rollback to it, ready to be queued, with the hold that it leaves.</summary>
-    public OutboxEntry Prepare(JobId id, Target target, string requestedBy, DateTimeOffset now)
+    public OutboxEntry Prepare(JobId id, Target target, string requestedBy, DateTimeOffset now, bool moveBackupJobs = false)
     {
         var guest = target.Guest!;
         var isOutside = !GuestAgents.TakesCommands(guest);
@@ -145,7 +161,13 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
             FromOutside = isOutside,
             Before = [.. before.Where(probe => !isOutside || probe.Problem is not null)],
         };
-        var job = new RollBackGuest(id, LongestRollbackSeconds, guest.Vmid, Point.Name) { Protection = order, StartBy = now + StartWithin };
+        var job = new RollBackGuest(id, LongestRollbackSeconds, guest.Vmid, Point.Name)
+        {
+            Protection = order,
+            StartBy = now + StartWithin,
+            Update = Update?.Id,
+            MoveBackupJobs = moveBackupJobs && RestorePoint.UpdateOf(Point.Name) is null,
+        };
         var entry = OperationTarget.Of(target).Value!.Protect(job, now);
         return entry with
         {

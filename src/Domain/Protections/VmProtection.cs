@@ -45,11 +45,17 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
     public bool HoldsJob => Saved is null || Failed is not null || Ending is not null;
 
     /// <summary>The host's operation before the update.</summary>
-    public OutboxEntry Save(OutboxEntry update, DateTimeOffset now)
+    /// <param name="update">The update's entry.</param>
+    /// <param name="now">When.</param>
+    /// <param name="keepsEarlier">True while an earlier update is not known to be good.</param>
+    public OutboxEntry Save(OutboxEntry update, DateTimeOffset now, bool keepsEarlier = false)
     {
-        var startBy = update.Job.StartBy ?? now.AddDays(1);
-        var job = new ProtectGuest(update.Job.Id.Derive("save"), Seconds, Vmid, update.Job.Id) { StartBy = startBy };
-        return OnHost(update, job, now);
+        var job = new ProtectGuest(update.Job.Id.Derive("save"), Seconds, Vmid, update.Job.Id)
+        {
+            StartBy = update.Job.StartBy ?? now.AddDays(1),
+            MayWait = update.Job is PatchJob { CommandBefore: null },
+        };
+        return OnHost(update, job, now, keepsEarlier);
     }
 
     /// <summary>Lets the update go, with what the host has made.</summary>
@@ -167,7 +173,7 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
     /// <param name="now">When.</param>
     public OutboxEntry? Afterwards(OutboxEntry update, OperationRecord ended, bool keepsEarlier, DateTimeOffset now)
     {
-        if (Saved?.Snapshot is not null && ended.Evidence?.LeavesWorse() is true)
+        if ((Saved?.Snapshot ?? Saved?.Backup) is not null && ended.Evidence?.LeavesWorse() is true)
         {
             return Settle(update, update.Job.Id, keep: true, prune: false, now);
         }
@@ -206,10 +212,10 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
         return made;
     }
 
-    private OutboxEntry OnHost(OutboxEntry update, Job job, DateTimeOffset now)
+    private OutboxEntry OnHost(OutboxEntry update, Job job, DateTimeOffset now, bool keepsEarlier = false)
     {
         var (policy, owner) = update.Job.Protection!;
-        var order = new ProtectionOrder(policy with { Probes = null }, owner) { FromOutside = true };
+        var order = new ProtectionOrder(policy with { Probes = null }, owner) { FromOutside = true, KeepsEarlier = keepsEarlier };
         var host = new OperationTarget(Cluster, Node, update.Operation.Name, Vmid, GuestType.Qemu, null, default);
         return host.Protect(job with { Protection = order }, now).From(update.Operation.Origin);
     }

@@ -79,7 +79,7 @@ internal sealed partial class NodeGrain
 
     private async Task SaveVm(OutboxEntry entry, VmProtection vm, DateTimeOffset now)
     {
-        var save = await Step(vm.Save(entry, now));
+        var save = await Step(vm.Save(entry, now, keepsEarlier: Latest.Updates.Watch is not null));
         var released = vm.After(entry, save, now);
         if (!save.Status.IsFinal())
         {

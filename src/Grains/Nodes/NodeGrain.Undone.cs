@@ -126,6 +126,19 @@ internal sealed partial class NodeGrain
 
         var operation = RememberedRollbacks.OperationOf(rollback, Key, agent, Latest.Report?.Guests ?? [], clock.GetUtcNow());
         await Hold(RememberedRollbacks.HoldOf(rollback, operation, agentInside), operation, rollback.RestoredAs);
+        if (RememberedRollbacks.FindReplacedHold(rollback, operation, holds) is { } replaced)
+        {
+            await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Remove(replaced.Id);
+        }
+
+        // Last, because a stored result means that nothing is left to learn. An agent never ends a task that it doesn't own.
+        if (RememberedRollbacks.CreateReport(rollback) is { } report
+            && (await Operation(rollback.Job).Get() ?? operation).RequestedBy == createdBy)
+        {
+            await Operation(rollback.Job).Open(operation);
+            await Operation(rollback.Job).Report(report);
+        }
+
         LogLearned(logger, Key.Node, rollback.Job, operation.Name);
         return true;
     }

@@ -62,7 +62,7 @@ internal sealed partial class NodeGrain
         return job with { Protection = order with { KeepsEarlier = true } };
     }
 
-    // For each job that removes the snapshots before that of its update.
+    // For each job that may reuse the backup of its run, or removes the snapshots before that of its update.
     private async Task<Job> WithBatch(OutboxEntry entry)
     {
         const int MostTasks = 100;
@@ -75,6 +75,7 @@ internal sealed partial class NodeGrain
         var update = job switch
         {
             PatchJob => entry.Operation,
+            ProtectGuest save => await Operation(save.Update).Get(),
             LookAgain look => await Operation(look.Update).Get(),
             PruneSnapshots prune => await Operation(prune.Update).Get(),
             SettleSnapshots settle => await Operation(settle.Update).Get(),

@@ -63,7 +63,8 @@ public static class RollbackRequests
 
     /// <summary>Gives the rollback of a guest to one of its restore points, or why there can be none. Nothing is changed by it.</summary>
     public static async Task<Outcome<OutboxEntry>> PrepareRollback(
-        this IGrainFactory grains, JobId id, Target target, string point, string requestedBy, DateTimeOffset now)
+        this IGrainFactory grains, JobId id, Target target, string point, string requestedBy, DateTimeOffset now,
+        bool moveBackupJobs = false)
     {
         if (target.Dispute is { } dispute)
         {
@@ -90,7 +91,7 @@ public static class RollbackRequests
         var all = await grains.GetGrain<IGroupsGrain>(0).All();
         var settings = GuestScopes.Of(all.GuestSettings, target, await grains.GroupsOf(all.Rules, target));
         var rollback = UpdateCommands.AfterRollback(
-            chosen.Prepare(id, target, requestedBy, now), chosen, settings, hasOwnAgent: inside.Machine is not null);
+            chosen.Prepare(id, target, requestedBy, now, moveBackupJobs), chosen, settings, hasOwnAgent: inside.Machine is not null);
         return RememberedRollbacks.WithLostUpdate(rollback, chosen, inside, await grains.LastRestore().Get());
     }
 

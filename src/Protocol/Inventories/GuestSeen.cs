@@ -112,6 +112,10 @@ public sealed record GuestSeen(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? NoBackup { get; init; }
 
+    /// <summary>True when its protection must name a storage, because it has neither a backup job nor a local backup storage.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsBackupStorage { get; init; }
+
     /// <summary>What a person should know before it is snapshotted, in whole sentences; null when there is nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SnapshotWarning { get; init; }

@@ -15,7 +15,12 @@ public abstract record ProtectionJob(JobId Id, int TimeoutSeconds, Vmid Vmid) : 
 /// <param name="TimeoutSeconds">How long one of its commands may take.</param>
 /// <param name="Vmid">The VM.</param>
 /// <param name="Update">The update.</param>
-public sealed record ProtectGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, JobId Update) : ProtectionJob(Id, TimeoutSeconds, Vmid);
+public sealed record ProtectGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, JobId Update) : ProtectionJob(Id, TimeoutSeconds, Vmid)
+{
+    /// <summary>True when it may let a backup job go first, because no command has stopped the VM's services for the update.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayWait { get; init; }
+}
 
 /// <summary>Removes the snapshots that are not needed after a good update by a VM's own agent.</summary>
 /// <param name="Id">The job.</param>
@@ -64,6 +69,14 @@ public sealed record RollBackGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, stri
     /// <summary>What is to run in the guest afterwards; null when no command ran before its snapshot or backup.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public CommandOwed? Owed { get; init; }
+
+    /// <summary>The update that the restore point was made for, for the agent to remember; null for an automatic rollback.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JobId? Update { get; init; }
+
+    /// <summary>True when a restored guest is to take the old one's place in the owner's backup jobs.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MoveBackupJobs { get; init; }
 }
 
 /// <summary>Removes snapshots or backups, if they are ours and nothing needs them. One that is gone already counts as removed.</summary>

@@ -62,6 +62,9 @@ public sealed record ProbeResult(string Name, string? Problem = null)
     /// <summary>The probe that the guest runs and takes commands. When it fails, the others say nothing.</summary>
     public const string Guest = "guest";
 
+    /// <summary>The name of the probe that only a guest with a NannyOrleans server has.</summary>
+    public const string Server = "NannyOrleans server";
+
     /// <summary>The name under which an update of an image or application that did not finish counts as a failed probe.</summary>
     public const string Application = "application";
 

@@ -30,7 +30,7 @@ public sealed record Protection
     /// <summary>Whether a VM's snapshot includes its memory.</summary>
     public bool? Memory { get; init; }
 
-    /// <summary>The storage for backups; else that of the guest's backup job, else the one with the most room.</summary>
+    /// <summary>The storage for backups; else that of the guest's backup job, else a local one.</summary>
     public string? Storage { get; init; }
 
     /// <summary>A verified backup younger than this is used instead of a new one: 0 to 720, else 24.</summary>

@@ -37,9 +37,19 @@ public sealed record RollbackSeen(JobId Job, Vmid? Vmid, UndonePackages? Undone)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StayedWorse { get; init; }
 
+    /// <summary>The result of a rollback that was a task of its own; null for an update.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RollbackResult? Result { get; init; }
+
     /// <summary>True when no part is missing or too long.</summary>
     public bool IsSound() => Undone?.IsSound() is not false && (Vmid is not null || RestoredAs is null);
 }
+
+/// <summary>How a rollback ended. A server that has rolled back its own guest has no other record of the task.</summary>
+/// <param name="Update">The update whose restore point was used; null when that is not known.</param>
+/// <param name="At">When the rollback ended.</param>
+/// <param name="StillFailing">The first health checks that failed afterwards.</param>
+public sealed record RollbackResult(JobId? Update, DateTimeOffset? At, IReadOnlyList<ProbeResult>? StillFailing);
 
 /// <summary>The packages that a rollback takes back.</summary>
 /// <param name="Hold">The id of their hold.</param>

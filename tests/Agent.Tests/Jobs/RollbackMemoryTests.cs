@@ -56,7 +56,7 @@ public sealed class RollbackMemoryTests : IDisposable
         var update = Update(1);
         var end = new JobReport(update.Id, JobOutcome.Failed, null) { StandardOutput = Output };
         var undoes = new UndonePackages(ExceptionId.Parse(update.Id.Value), GuestType.Qemu, null);
-        var byHand = new RollBackGuest(update.Id, 60, new(100), "local:backup/x") { Undoes = undoes };
+        var byHand = new RollBackGuest(update.Id, 60, new(100), "local:backup/x") { Undoes = undoes, Update = update.Id };
         var worse = end with { Code = JobCode.ProbeFailed, Evidence = RolledBack with { RolledBack = false } };
 
         Assert.Null(RollbackMemory.Of(update, end with { Code = JobCode.NoProtection, Evidence = new() }));
@@ -65,7 +65,7 @@ public sealed class RollbackMemoryTests : IDisposable
         Assert.Empty(RollbackMemory.Of(update, worse with { StandardOutput = "cut {" })!.Undone!.Versions!);
         Assert.Null(RollbackMemory.Of(update, worse with { StandardOutput = Installed(UndonePackages.MaxNamed + 1) })!.Undone!.Versions);
         Assert.Equal(
-            new RollbackSeen(update.Id, new(100), undoes) { RestoredAs = new(107) },
+            new RollbackSeen(update.Id, new(100), undoes) { RestoredAs = new(107), Result = new(update.Id, end.CompletedAt, null) },
             RollbackMemory.Of(byHand, end with { Evidence = new() { RolledBack = true, RestoredAs = new(107) } }));
     }
 

@@ -16,13 +16,58 @@ public sealed class BackupStorageTests : IDisposable
         host.Free("local", 600, 1000);
     }
 
-    [Theory]
-    [InlineData("""{"active":1,"avail":0,"total":0,"used":0}""", "pbs")]
-    [InlineData("""{"active":0,"avail":0,"total":0,"used":0}""", "local")]
-    public async Task A_backup_server_that_tells_no_figures_is_used_while_it_is_active(string status, string storage)
+    [Fact]
+    public async Task A_backup_server_that_reports_no_figures_is_used_only_when_the_owner_has_chosen_it()
     {
-        host.Files.Write("status-pbs", status);
-        Assert.Equal(storage, (await Command())[3]);
+        host.Files.Write("status-pbs", """{"active":1,"avail":0,"total":0,"used":0}""");
+
+        Assert.Equal("local", (await Command())[3]);
+        Assert.Equal("pbs", (await Command(new() { Storage = "pbs" }))[3]);
+    }
+
+    [Theory]
+    [InlineData("10.0.0.5", "net0: virtio=BC:24:11:00:00:05", "local")]
+    [InlineData("pbs.lan", "net0: virtio=BC:24:11:00:00:05", "local")]
+    [InlineData("fd00:0::5", "ipconfig0: ip6=fd00::5/64", "local")]
+    [InlineData("pbs.lan", "net0: virtio=BC:24:11:00:00:06", "pbs")]
+    public async Task A_backup_server_is_not_backed_up_into_itself_even_if_the_owners_job_is(string server, string network, string storage)
+    {
+        host.Vm($"scsi0: thin:vm-100-disk-0,size=5G\n{network}\n");
+        host.Files.Write("etc/pve/storage.cfg", $"{StorageHost.StorageFile}\tserver {server}\n");
+        host.Files.Write("proc/net/arp", "10.0.0.5   0x1   0x2   bc:24:11:00:00:05   *   vmbr0\n");
+        host.Files.Command("getent", "echo '10.0.0.5   STREAM pbs.lan'");
+        host.Free("pbs", 900, 1000);
+        host.Jobs("{'id':'nightly','storage':'pbs','all':1,'schedule':'night'}");
+        host.Due("night", 600);
+        host.Files.Command("vzdump", "echo $3 >>$root/calls");
+        var policy = new Protection { Method = ProtectionMethod.Backup };
+
+        await host.Save(policy);
+        Assert.Equal([storage], host.Calls);
+        var refusal = (await host.Save(policy with { Storage = "pbs" }, 2)).Unprotected!;
+        Assert.Equal(storage is "local", refusal.Contains("the guest itself serves storage pbs", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("{'id':'a','storage':'local','all':1,'exclude':'100'}", "")]
+    [InlineData("", "//nas/backup /var/lib/vz cifs rw,addr=10.0.0.9 0 0")]
+    public async Task Without_a_job_or_a_local_storage_the_owner_is_asked(string job, string mount)
+    {
+        host.Free("pbs", 900, 1000);
+        Assert.False((await host.Seen()).NeedsBackupStorage);
+        host.Jobs(job);
+        host.Files.Write("proc/mounts", $"/dev/sda1 / ext4 rw 0 0\n{mount}\n");
+
+        Assert.Contains("Add it to a backup job", await Refusal());
+        Assert.True((await host.Seen()).NeedsBackupStorage);
+    }
+
+    [Fact]
+    public async Task A_passed_through_disk_that_is_not_backed_up_needs_no_room()
+    {
+        host.Vm("scsi0: thin:vm-100-disk-0,size=16G\nscsi1: /dev/disk/by-id/X,backup=0,size=8T\n");
+
+        Assert.Equal("local", (await Command())[3]);
     }
 
     [Fact]

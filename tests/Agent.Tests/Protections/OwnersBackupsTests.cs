@@ -135,18 +135,48 @@ public sealed class OwnersBackupsTests : IDisposable
         Assert.Equal(isDue ? "the backup job nightly is due" : null, due?.Split(" at ")[0]);
     }
 
-    [Fact]
-    public async Task A_restore_names_the_jobs_and_paths_that_only_the_old_guest_has()
+    // Times are minutes from now. The job has the guest locked from its start until it is done.
+    [Theory]
+    [InlineData(5, 20, 240, 20)]
+    [InlineData(0.2, 3, 240, 3)]
+    [InlineData(20, 30, 240, 0)]
+    [InlineData(5, 600, 240, 65)]
+    [InlineData(5, 600, 60, 30)]
+    [InlineData(10, 12, 15, 0)]
+    public async Task An_update_lets_a_job_go_first_without_missing_its_window(double due, int done, int windowEnds, int waited)
     {
-        host.Jobs("{'id':'all','all':1,'exclude-path':['/srv/media']}", "{'id':'offsite','vmid':'100,200'}");
-        host.Files.Write("etc/pve/replication.cfg", "local: 100-0\n\ttarget pve2\n\nlocal: 1000-0\n\ttarget pve2\n");
+        var minute = 0;
+        host.Due("night", due);
+        host.Clock.Hurried = true;
+        host.Clock.OnWait = () =>
+        {
+            minute++;
+            host.Clock.Skip(TimeSpan.FromSeconds(59));
+            host.Container(minute >= due && minute < done ? "lock: backup\n" : "memory: 512\n");
+        };
 
-        Assert.Equal(
-            [
-                "set up for guest 101 what only the old guest has: backup job offsite, replication 100-0",
-                "copy from the old guest what backups leave out: /srv/media",
-            ],
-            await new OwnersBackups(host.Guest).LackedBy(new(101)));
+        await host.Saving().WaitForBackupJob(host.Clock.GetUtcNow().AddMinutes(windowEnds), new(() => { }, _ => { }, _ => { }, default));
+
+        Assert.Equal(waited, minute);
+    }
+
+    [Theory]
+    [InlineData(-30, false)]
+    [InlineData(-15, true)]
+    [InlineData(-5, false)]
+    public async Task A_backup_between_a_bad_update_and_its_rollback_has_an_alert_until_it_is_gone(int minute, bool alerts)
+    {
+        var now = host.Clock.GetUtcNow();
+        host.Files.Write("var/log/vzdump/lxc-100.log", "INFO: Finished Backup of VM 100\n");
+        host.Files.Write("content-local", $$"""[{"volid":"local:backup/1","ctime":{{now.AddMinutes(minute).ToUnixTimeSeconds()}}}]""");
+
+        await new OwnersBackups(host.Guest).ReportBackupOfBadUpdate(now.AddMinutes(-20), now.AddMinutes(-10));
+        await host.Sweep();
+        Assert.Equal(alerts ? "local:backup/1" : null, host.Node.Notes.Alerts()?.Single().About);
+
+        host.Files.Write("content-local", "[]");
+        await host.Sweep();
+        Assert.Null(host.Node.Notes.Alerts());
     }
 
     public void Dispose() => host.Dispose();

@@ -121,5 +121,5 @@ public sealed class PointRemovalTests : IDisposable
         + $"snaptime: {1000 + update}\n";
 
     private Task Remove(string name, bool isForMove = false) =>
-        new PointRemoval(host.Guest, steps).Run(new RemoveRestorePoints(Updates[0], 60, new(100), [name]) { ForMove = isForMove });
+        new PointRemoval(host.Guest).Run(new RemoveRestorePoints(Updates[0], 60, new(100), [name]) { ForMove = isForMove });
 }

@@ -99,14 +99,15 @@ public sealed class ReleaseRuleTests
     }
 
     [Theory]
-    [InlineData(13, 0)]
-    [InlineData(15, 1)]
-    public void Later_backups_leave_that_of_an_upgrade_for_two_weeks(int age, int removed)
+    [InlineData(13, false)]
+    [InlineData(15, true)]
+    public void Later_backups_leave_that_of_an_upgrade_for_two_weeks(int age, bool isSpare)
     {
         var notes = BackupRetention.NotesFor(JobId.Parse(RunningAgent.AgentUlid));
         var later = new Archive(new("local:backup/later", DateTimeOffset.UnixEpoch), null, null, notes) { Protected = true };
         var ofUpgrade = later with { Point = new("local:backup/old", later.Point.At.AddDays(-age)), Notes = notes + UpgradeKeeping.Mark };
-        Assert.Equal(removed, BackupRetention.Unwanted([later, ofUpgrade], later, keep: 1, later.Point.At).Length);
+        var superseded = BackupRetention.CreateEntry(new(100), ofUpgrade) with { IsSuperseded = true };
+        Assert.Equal(isSpare, BackupRetention.IsSpare(superseded, later.Point.At));
     }
 
     private static Obstacle[] Obstacles(string conf, Protection? policy = null) =>

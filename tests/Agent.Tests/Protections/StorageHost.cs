@@ -76,6 +76,8 @@ internal sealed class StorageHost : IDisposable
               get:/cluster/backup) cat $root/jobs ;;
               */schedule-analyze) cat $root/runs-$4 ;;
               */status) cat $root/status-$(basename $(dirname $2)) ;;
+              */extractconfig) echo '"memory: 512"' ;;
+              */content/*) tr -d '[]' <$root/content-local ;;
               */content) cat $root/content-$(basename $(dirname $2)) 2>/dev/null || echo [] ;;
             esac
             """);
@@ -132,11 +134,13 @@ internal sealed class StorageHost : IDisposable
     }
 
     /// <summary>Makes the snapshot or backup of an update that is new to the journal.</summary>
-    public Task<Evidence> Save(Protection policy, int number = 1)
+    public Task<Evidence> Save(Protection policy, int number = 1) => Save(new ProtectionOrder(policy, "admin"), number);
+
+    public Task<Evidence> Save(ProtectionOrder order, int number)
     {
         var job = RunningAgent.Job(new("apt-update.sh", new string('a', 64)), number);
         var steps = new JobSteps(Files.Host, new JobJournal(Files.Host, Clock).Add(job), Clock, default);
-        return new GuestSaving(Guest, job.Id, new(policy, "admin"), steps, room).Save(new(() => { }, _ => { }, _ => { }, default));
+        return new GuestSaving(Guest, job.Id, order, steps, room).Save(new(() => { }, _ => { }, _ => { }, default));
     }
 
     /// <summary>Makes the saving of one update, as each agent that finds it in its journal does.</summary>

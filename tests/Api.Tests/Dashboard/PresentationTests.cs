@@ -14,6 +14,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Tests.Dashboard;
 
@@ -66,6 +67,15 @@ public sealed class PresentationTests
 
         Assert.Equal(("Installation", "undone"), (asPatch.Title, asPatch.StatusText));
         Assert.Equal((asPatch.Title, asPatch.StatusText, asPatch.Summary), (asAny.Title, asAny.StatusText, asAny.Summary));
+    }
+
+    [Fact]
+    public void An_update_whose_result_the_server_has_lost_does_not_blame_the_agent()
+    {
+        var update = OfImages(PatchMode.Apply) with { ExitCode = 0, Protection = new() { Method = ProtectionMethod.Snapshot } };
+
+        Assert.Contains("too old", string.Concat(PatchView.Of(update, output: null).Warnings ?? []));
+        Assert.Empty(PatchView.Of(update with { Failure = new("result-lost", "Lost.") }, output: null).Warnings ?? []);
     }
 
     [Fact] // Clients read any of the four as a TaskView, and the compiler does not compare them.

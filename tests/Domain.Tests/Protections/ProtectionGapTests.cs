@@ -41,6 +41,19 @@ public sealed class ProtectionGapTests
     }
 
     [Fact]
+    public void A_guest_without_a_job_or_a_local_storage_is_offered_another_storage()
+    {
+        var target = Container(OnDir, WithNas);
+        target = target with { Guest = target.Guest! with { Seen = target.Guest.Seen with { NeedsBackupStorage = true } } };
+        var policy = new Protection { Method = ProtectionMethod.SnapshotOrBackup };
+
+        var chosen = ProtectionGaps.Of(policy, null, target)!.Choices[0].Fields!;
+
+        Assert.Equal("nas", chosen.Storage);
+        Assert.Null(ProtectionGaps.Of(chosen.Over(policy), null, target));
+    }
+
+    [Fact]
     public void Each_choice_with_fields_lets_the_guest_be_updated()
     {
         string?[] obstacles = [null, OnDir];

@@ -65,6 +65,17 @@ public sealed class SuspectTests
         var option = Assert.Single(RollbackOption.Marked(RollbackOption.All(guest, [update], []), ledger, update));
 
         Assert.Equal("nginx", Held(Assert.Single(option.Undone)));
+        Assert.Equal(["nginx"], option.ListHolds(Noon));
+    }
+
+    [Theory]
+    [InlineData(ProbeResult.Server, true)]
+    [InlineData(ProbeResult.Guest, false)]
+    public void The_rollback_of_the_servers_own_guest_is_recognised(string probe, bool rewindsServer)
+    {
+        var update = PassedAndWatched() with { Evidence = new() { Before = [new(probe)] } };
+
+        Assert.Equal(rewindsServer, new RollbackOption(new(RestorePoint.NameFor(update.Id), Noon), update, [update]).RewindsServer());
     }
 
     [Theory]

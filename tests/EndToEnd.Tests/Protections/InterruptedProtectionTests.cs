@@ -6,7 +6,7 @@ public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
     // One guest is held at each step. The snapshot is last: a host makes one at a time.
     private static readonly Row[] Table =
     [
-        new("backup-locked", """{"method":"backup"}""", Failure: null, Snapshots: 0),
+        new("backup-locked", """{"method":"backup","storage":"nas"}""", Failure: null, Snapshots: 0),
         new("update", "{}", "rolled-back", Snapshots: 1),
         new("exec", "{}", "rolled-back", Snapshots: 1),
         new("rollback", "{}", "rolled-back", Snapshots: 1),

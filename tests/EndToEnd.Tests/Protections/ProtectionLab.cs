@@ -140,8 +140,7 @@ public sealed class ProtectionLab : IAsyncLifetime
             "guest 203 qemu pve1 off with-commands", "guest 204 qemu pve1 off own-agent-with-commands",
         ]);
         await Lab.Verb("up", "--plan", directory.PathOf("plan"));
-        await CliWrap.Cli.Wrap(BuiltProgram.Of("Lab")).WithArguments(["write", "storage.cfg", "--dir", directory.PathOf("lab")])
-            .WithStandardInputPipe(CliWrap.PipeSource.FromString(Storages)).ExecuteAsync();
+        await WriteClusterFile("storage.cfg", Storages);
         Server = await StartServer();
         var commands = Release is null ? "update_commands: true" : string.Empty; // the agent of a release does not know the key
         await Lab.Register("pve1", Server, more: $"custom_scripts: true\n{commands}");
@@ -160,6 +159,10 @@ public sealed class ProtectionLab : IAsyncLifetime
         await (breaks is null ? Task.CompletedTask : Break(vmid, breaks));
         return vmid;
     }
+
+    internal async Task WriteClusterFile(string name, string text) =>
+        await CliWrap.Cli.Wrap(BuiltProgram.Of("Lab")).WithArguments(["write", name, "--dir", directory.PathOf("lab")])
+            .WithStandardInputPipe(CliWrap.PipeSource.FromString(text)).ExecuteAsync();
 
     internal Task Break(int vmid, string postInstall) => Lab.Inside(vmid, "sh", "-ec", Package, "sh", "2.0", postInstall);
 

@@ -140,6 +140,9 @@ public sealed class RollbackTests(ProtectionLab lab)
         var id = lab.Start(vmid);
         await lab.Server.Operation(await id, "running");
         await lab.Pct("snapshot", $"{vmid}", "mine");
+        var duringUpdate = DateTimeOffset.UtcNow.AddSeconds(1); // the times of backups have whole seconds
+        await lab.Server.Until(() => Task.FromResult(DateTimeOffset.UtcNow), now => now > duringUpdate, "the next second");
+        await lab.Lab.OnHost("pve1", "../bin/vzdump", $"{vmid}", "--storage", "pbs");
         await lab.Lab.Inside(vmid, "rm", "/hold");
         var evidence = (await lab.Ends(id, "probe-failed"))["evidence"]!;
         Assert.Equal("ZFS rolls back to the newest snapshot only, which is mine", $"{evidence["no_rollback"]}");
@@ -157,7 +160,11 @@ public sealed class RollbackTests(ProtectionLab lab)
         Assert.Equal("2.0", (await lab.Lab.Versions(vmid))["lab-web"]);
 
         await File.WriteAllBytesAsync(archive, whole);
+        await WriteBackupJob(vmid);
         Assert.Contains("Guest 101 has taken over", await lab.Ctl(restore));
+        await WaitForAlert($"backup pbs:backup/vzdump-lxc-{vmid}-");
+        await WaitForAlert("pvesh set /cluster/backup/nightly --vmid 101,9000");
+        await lab.WriteClusterFile("jobs.cfg", string.Empty);
         Assert.Equal(LabCluster.Old, await lab.Lab.Versions(101));
         Assert.Equal("status: stopped\n", await lab.Pct("status", $"{vmid}"));
         Assert.Equal([false, false, true], new[] { vmid, 100, 101 }.Select(one => lab.Conf(one).Split('[')[0].Contains("onboot: 1")));
@@ -207,10 +214,17 @@ public sealed class RollbackTests(ProtectionLab lab)
         Assert.Contains("vmstate: ", lab.Conf(201));
 
         await lab.OfferUpdateInVm(201);
+        const string PassedThrough = "/dev/disk/by-id/X,backup=0,size=8T";
+        await lab.Lab.Verb("conf", "201", "scsi1", PassedThrough);
+        await WriteBackupJob(201);
         await lab.Ends(lab.Start(201, """{"method":"backup","storage":"nas"}"""), null);
         var backup = (await lab.Points(201, all => all.Count is 2)).AsArray().Single(one => $"{one!["kind"]}" is "backup")!;
-        var number = Regex.Match(await lab.Ctl("rollback", "201", "--to", $"{backup["name"]}", "--yes"), @"Guest (\d+) has taken")
-            .Groups[1].Value;
+        var output = await lab.Ctl("rollback", "201", "--to", $"{backup["name"]}", "--yes", "--move-backup-jobs");
+        var number = Regex.Match(output, @"Guest (\d+) has taken").Groups[1].Value;
+        Assert.True(number is not "", output);
+        Assert.Contains($"vmid {number},9000", await File.ReadAllTextAsync($"{lab.Lab.RootOf("pve1")}/etc/pve/jobs.cfg"));
+        await lab.WriteClusterFile("jobs.cfg", string.Empty);
+        Assert.Contains($"scsi1: {PassedThrough}", await lab.Lab.OnHost("pve1", "qm", "config", number));
         Assert.Contains("uuid=5f0f2b1e", await lab.Lab.OnHost("pve1", "qm", "config", number));
         Assert.DoesNotContain("uuid=5f0f2b1e", await lab.Lab.OnHost("pve1", "qm", "config", "201"));
         await lab.Lab.Verb("destroy", number);
@@ -266,6 +280,12 @@ public sealed class RollbackTests(ProtectionLab lab)
         Assert.Equal("wrong-kernel", $"{ended["failure"]?["code"]}");
         Assert.Equal($"{host["kernel"]}\n", await File.ReadAllTextAsync($"{lab.Lab.RootOf("pve2")}/etc/kernel/next-boot-pin"));
     }
+
+    private Task WriteBackupJob(int vmid) => lab.WriteClusterFile(
+        "jobs.cfg", $"vzdump: nightly\n\tschedule {DateTime.UtcNow.AddHours(12):HH:mm}\n\tstorage nas\n\tvmid {vmid},9000\n");
+
+    private async Task WaitForAlert(string text) =>
+        await lab.Server.Until(() => lab.Server.Get("/api/alerts"), alerts => $"{alerts}".Contains(text, StringComparison.Ordinal), text);
 
     private async Task Vm(int vmid, string settings)
     {

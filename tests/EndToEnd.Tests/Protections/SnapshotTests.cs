@@ -25,7 +25,7 @@ public sealed class SnapshotTests(ProtectionLab lab)
     {
         var vmid = await lab.Guest("local", breaks: null);
         Assert.Contains("(dir) can't take snapshots", $"{(await lab.Server.Get($"/api/protections/{vmid}"))["no_snapshot"]}");
-        var first = await Backup("""{"method":"snapshot-or-backup"}""");
+        var first = await Backup("""{"method":"snapshot-or-backup","storage":"nas"}""");
         Assert.StartsWith("nas:backup/", first);
         Assert.Equal(await Backup("""{"method":"backup","storage":"pbs"}"""), await Backup("""{"method":"backup"}"""));
         Assert.Equal(2, lab.Tasks("vzdump", vmid));
