@@ -72,7 +72,7 @@ internal sealed class BackupCommand(PveGuest guest, Protection policy, OwnersBac
             }
         }
 
-        var why = reasons is [] ? "that of its backup job is disabled, or not on this host" : string.Join(", ", reasons.Take(3));
+        var why = reasons is [] ? "the backup job's storage is disabled or not on this node" : string.Join(", ", reasons.Take(3));
         var advice = policy.Storage is null ? ". To use another one, set storage in its protection" : string.Empty;
         throw new StepException($"no storage can take the backup: {why}{advice}");
     }
@@ -99,15 +99,15 @@ internal sealed class BackupCommand(PveGuest guest, Protection policy, OwnersBac
             return [.. storages.Where(storage => ofJobs.Contains(storage.Name)).OrderByDescending(LastOfOwner)];
         }
 
-        var local = targets.ListLocal(guest.Vmid, storages);
-        if (local is [])
+        var previous = node.Backups.List(guest.Vmid).LastOrDefault()?.Storage;
+        var candidates = targets.ListWithoutJob(guest.Vmid, storages.ExceptBy(Served, storage => storage.Name), previous);
+        if (candidates is [])
         {
-            throw new StepException("no backup job saves the guest to a storage outside it, and no local storage is meant for its "
-                + "backups. Add it to a backup job, or set storage in its protection");
+            throw new StepException("no backup job saves the guest to a storage outside it, and the node has no local backup storage, or "
+                + "only ones whose job excludes the guest. Add it to a backup job, or set storage in its protection");
         }
 
-        // "local" is on the root file system, so a disk that the owner has added for backups comes first.
-        return [.. local.OrderBy(storage => storage.Name is "local")];
+        return candidates;
     }
 
     private DateTimeOffset LastOfOwner(StorageCfg storage) =>

@@ -38,8 +38,8 @@ internal sealed class BackupJobMembership(PveNode node)
             var excluding = current.Where(job => job.Excludes(old.Vmid) && job.Includes(restored));
             Warn($"exclude guest {restored} from the backup jobs that exclude the old guest", excluding.Select(job => job.Id));
             var replications = ConfigSection.Parse(await node.Text("/etc/pve/replication.cfg"))
-                .Where(job => job.Id.StartsWith($"{old.Vmid}-", StringComparison.Ordinal)).Select(job => $"replication {job.Id}");
-            Warn($"set up for guest {restored} what only the old guest has", replications);
+                .Where(job => job.Id.StartsWith($"{old.Vmid}-", StringComparison.Ordinal)).Select(job => job.Id);
+            Warn($"recreate these replication jobs for guest {restored}", replications);
             if ((await old.Read()).Type is GuestType.Lxc)
             {
                 var paths = current.Where(job => job.Includes(old.Vmid) || job.Includes(restored))
@@ -76,6 +76,14 @@ internal sealed class BackupJobMembership(PveNode node)
         }
 
         return texts;
+    }
+
+    public void EndAlerts(Vmid restored)
+    {
+        foreach (var stored in node.Notes.All())
+        {
+            node.Notes.Remove(restored, ProtectionNote.MissingFromJob, stored.Note.About);
+        }
     }
 
     /// <summary>True when an alert can end. Deleting the old guest doesn't end it, even if that deletes the job too.</summary>
@@ -118,7 +126,7 @@ internal sealed class BackupJobMembership(PveNode node)
     private string RaiseAlert(BackupJob job, Vmid restored, string[]? command)
     {
         var line = string.Join(' ', command ?? []);
-        var fix = line.Length is > 0 and <= LongestCommand ? $"To fix that, run: {line}" : "Add it under Datacenter > Backup";
+        var fix = line.Length is > 0 and <= LongestCommand ? $"To fix that, run: {line}" : "Select it there instead of the old guest";
         var text = $"the restored guest {restored} is missing from backup job {job.Id}. {fix}";
         var note = new ProtectionNote(restored, ProtectionNote.MissingFromJob, job.Id, text);
         if (node.Notes.All().All(stored => stored.Note != note))

@@ -10,7 +10,7 @@ namespace NannyOrleans.Agent.Protections;
 /// <summary>One of our backups. Its restore point is kept and expires like that of a snapshot.</summary>
 internal sealed record TrackedBackup(Vmid Vmid, RestorePoint Point, long? Bytes)
 {
-    /// <summary>True once the guest, while healthy, has got a newer restore point, so that this can't be its last good state.</summary>
+    /// <summary>True once the guest, while healthy, has got a newer backup, so that this can't be its last good state.</summary>
     public bool IsSuperseded { get; init; }
 
     /// <summary>True for the backup before a release upgrade.</summary>
@@ -30,7 +30,7 @@ internal sealed record TrackedBackup(Vmid Vmid, RestorePoint Point, long? Bytes)
 
 /// <summary>
 /// This host's list of our backups, with a file for each, so that the sweep never has to wake a storage to find out what is due. Losing it
-/// removes nothing, and the guest's next backup fills it again.
+/// removes nothing, and the sweep fills it again.
 /// </summary>
 internal sealed class BackupLedger(Host host)
 {
@@ -71,6 +71,15 @@ internal sealed class BackupLedger(Host host)
         }
     }
 
+    /// <summary>True once the backups that a storage had before this ledger existed have been added.</summary>
+    public bool HasImported(string storage) => File.Exists(PathOfImportMark(storage));
+
+    public void MarkImported(string storage)
+    {
+        DurableFile.MakeDirectory(folder);
+        DurableFile.Write(PathOfImportMark(storage), []);
+    }
+
     public void Forget(Vmid vmid, string volume)
     {
         if (Directory.Exists(folder))
@@ -102,6 +111,8 @@ internal sealed class BackupLedger(Host host)
         var files = Directory.GetFiles(folder, vmid is null ? "*.json" : $"{vmid}-*.json");
         return files.Select(ReadFile).OfType<TrackedBackup>().OrderBy(backup => backup.Point.At);
     }
+
+    private string PathOfImportMark(string storage) => Path.Combine(folder, $"{Uri.EscapeDataString(storage)}.imported");
 
     private string PathOf(Vmid vmid, string volume) =>
         Path.Combine(folder, $"{vmid}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(volume)), 0, 8)}.json");

@@ -66,27 +66,36 @@ internal sealed class BackupRetention(PveNode node)
         }
     }
 
-    /// <summary>After a healthy guest has got a new restore point, removes its surplus backups, and lets those elsewhere expire.</summary>
-    /// <param name="vmid">The guest.</param>
-    /// <param name="archives">Its backups where it gets them now, newest first; none after a snapshot.</param>
-    /// <param name="keep">How many of those stay.</param>
-    public async Task Supersede(Vmid vmid, List<Archive> archives, int keep)
+    /// <summary>Lets the backups of a guest expire that gets its restore points elsewhere now.</summary>
+    public void StartExpiry(Vmid vmid, List<Archive> except)
     {
-        var now = node.Clock.GetUtcNow();
-        var listed = archives.Select(archive => archive.Point.Name).ToHashSet();
-        var newest = archives.Where(archive => IsOurs(archive) && !archive.IsDamaged).Take(keep).Select(archive => archive.Point.Name);
-        var tracked = node.Backups.List(vmid).ToLookup(backup => listed.Contains(backup.Point.Name));
-        foreach (var backup in tracked[false])
+        var until = node.Clock.GetUtcNow() + ExpiresAfter;
+        foreach (var backup in node.Backups.List(vmid).ExceptBy(except.Select(archive => archive.Point.Name), backup => backup.Point.Name))
         {
-            var expiring = backup.Point with { Until = backup.Point.Until ?? now + ExpiresAfter, Kept = false };
-            node.Backups.Change(backup, stored => stored with { Point = expiring, IsSuperseded = true });
+            var expiring = backup.Point with { Until = backup.Point.Until ?? until, Kept = false };
+            node.Backups.Change(backup, stored => stored with { Point = expiring });
         }
+    }
 
-        var surplus = tracked[true].ExceptBy(newest, backup => backup.Point.Name).Where(backup => IsSpare(backup, now));
-        foreach (var backup in surplus.Take(Evidence.MaxRemovedBackups))
+    /// <summary>Removes ours beyond the newest few, and those that have failed verification.</summary>
+    /// <param name="vmid">The guest.</param>
+    /// <param name="archives">Its backups, newest first.</param>
+    /// <param name="keep">How many stay.</param>
+    public async Task RemoveSurplus(Vmid vmid, List<Archive> archives, int keep)
+    {
+        var ours = archives.FindAll(IsOurs);
+        var surplus = ours.Except(ours.Where(archive => !archive.IsDamaged).Take(keep)).Reverse();
+        foreach (var archive in surplus.Take(Evidence.MaxRemovedBackups))
         {
-            await TryRemove(backup);
+            await RemoveIfSpare(vmid, archive.Point.Name);
         }
+    }
+
+    /// <summary>Removes a spare backup to free its space, unless the owner has deleted the newer ones in the meantime.</summary>
+    public async Task<bool> RemoveForSpace(TrackedBackup backup)
+    {
+        var archives = await new GuestBackups(new(node, backup.Vmid), backup.Storage).List();
+        return archives.Exists(archive => archive.Point.At > backup.Point.At) && await RemoveIfSpare(backup.Vmid, backup.Point.Name);
     }
 
     /// <summary>Lists the backups of all guests that may make room on a storage, oldest first.</summary>
@@ -132,7 +141,7 @@ internal sealed class BackupRetention(PveNode node)
             }
 
             available -= backup.Bytes ?? 0;
-            if (await TryRemove(backup))
+            if (await RemoveForSpace(backup))
             {
                 missing -= backup.Bytes ?? 0;
             }
@@ -141,11 +150,16 @@ internal sealed class BackupRetention(PveNode node)
         return missing <= 0 && await node.Until(async () => (await StorageRoom.Of(node, storage.Name)).Free >= wanted, FreeingTimeout);
     }
 
-    private async Task<bool> TryRemove(TrackedBackup backup)
+    private async Task<bool> RemoveIfSpare(Vmid vmid, string volume)
     {
+        if (node.Backups.Find(vmid, volume) is not { } backup || !IsSpare(backup, node.Clock.GetUtcNow()))
+        {
+            return false;
+        }
+
         try
         {
-            return await new BackupRemoval(new(node, backup.Vmid), backup.Point.Name).Run() is BackupRemovalResult.Removed;
+            return await new BackupRemoval(new(node, vmid), volume).Run() is BackupRemovalResult.Removed;
         }
         catch (StepException)
         {

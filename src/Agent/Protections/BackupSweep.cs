@@ -1,3 +1,4 @@
+using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Protections;
 
@@ -10,6 +11,23 @@ internal sealed class BackupSweep(PveNode node)
     private static readonly TimeSpan RetryAfter = TimeSpan.FromHours(1);
 
     private readonly Dictionary<string, DateTimeOffset> askedAt = [];
+
+    /// <summary>Adds the backups that earlier agents have made on a storage to the ledger, once.</summary>
+    public async Task Import(string storage)
+    {
+        // A new host has no backups of ours, and its first discovery should not wait for these commands.
+        if (node.Backups.HasImported(storage) || !new JobJournal(node.Host, node.Clock).All().Any() || !TakeTurn(storage))
+        {
+            return;
+        }
+
+        foreach (var (vmid, archive) in (await GuestBackups.ListAll(node, storage)).Where(found => BackupRetention.IsOurs(found.Archive)))
+        {
+            node.Backups.Change(BackupRetention.CreateEntry(vmid, archive), stored => stored);
+        }
+
+        node.Backups.MarkImported(storage);
+    }
 
     /// <summary>Lists the backups that have expired or were half removed, and the oldest spare one on each full storage.</summary>
     public async Task<List<TrackedBackup>> ListDue(IReadOnlyList<StorageCfg> storages, IEnumerable<string> full)
@@ -58,9 +76,18 @@ internal sealed class BackupSweep(PveNode node)
     /// <summary>Removes a backup, unless an update has changed its entry since it was found to be due.</summary>
     public async Task Remove(TrackedBackup backup)
     {
-        if (node.Backups.Find(backup.Vmid, backup.Point.Name) == backup)
+        if (node.Backups.Find(backup.Vmid, backup.Point.Name) != backup)
+        {
+            return;
+        }
+
+        if (backup.IsBeingRemoved || BackupRetention.HasExpired(backup, node.Clock.GetUtcNow()))
         {
             await new BackupRemoval(new(node, backup.Vmid), backup.Point.Name).Run();
+        }
+        else
+        {
+            await new BackupRetention(node).RemoveForSpace(backup);
         }
     }
 

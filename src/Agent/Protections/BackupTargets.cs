@@ -15,10 +15,17 @@ internal sealed class BackupTargets(Host host, IReadOnlyList<BackupJob> jobs)
 
     public string[] ListJobStorages(Vmid vmid) => [.. jobs.Where(job => job.Includes(vmid)).Select(settings.StorageOf).OfType<string>()];
 
-    /// <summary>Lists the local backup storages, except those from whose job the owner has excluded the guest.</summary>
-    public StorageCfg[] ListLocal(Vmid vmid, IEnumerable<StorageCfg> storages)
+    /// <summary>Lists the storages for a guest without a job, best first, except those from whose job the owner has excluded it.</summary>
+    /// <param name="vmid">The guest.</param>
+    /// <param name="storages">The node's storages.</param>
+    /// <param name="previous">The storage of our last backup of it, which stays in use even if it is remote.</param>
+    public StorageCfg[] ListWithoutJob(Vmid vmid, IEnumerable<StorageCfg> storages, string? previous)
     {
         var excluded = jobs.Where(job => job.Excludes(vmid)).Select(settings.StorageOf).ToHashSet();
-        return [.. storages.Where(storage => storage.TakesBackups && !excluded.Contains(storage.Name) && servers.IsLocal(storage))];
+        var allowed = storages.Where(storage => storage.TakesBackups && !excluded.Contains(storage.Name))
+            .Where(storage => storage.Name == previous || servers.IsLocal(storage));
+
+        // "local" is on the root file system, so a disk that the owner has added for backups comes before it.
+        return [.. allowed.OrderBy(storage => storage.Name != previous).ThenBy(storage => storage.Name is "local")];
     }
 }

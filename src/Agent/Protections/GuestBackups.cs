@@ -1,6 +1,7 @@
 using System.Text.Json;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Protections;
 using static NannyOrleans.Agent.Proxmox.LenientJson;
@@ -26,6 +27,21 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
     /// <summary>Why we make no backup of a guest. vzdump freezes a container in each mode that leaves it running.</summary>
     public static string? Obstacle(GuestConf conf) =>
         conf.UsesFuse ? "it may use FUSE, and a backup can freeze such a container permanently" : null;
+
+    /// <summary>Lists the backups of all guests on a storage.</summary>
+    public static async Task<List<(Vmid Vmid, Archive Archive)>> ListAll(PveNode node, string storage)
+    {
+        var all = new List<(Vmid, Archive)>();
+        foreach (var row in Items(await node.Ask($"storage/{storage}/content", "--content", "backup")))
+        {
+            if (Vmid.TryParse($"{Number(row, "vmid")}", null, out var vmid) && ArchiveOf(row, Text(row, "subtype")) is { } archive)
+            {
+                all.Add((vmid, archive));
+            }
+        }
+
+        return all;
+    }
 
     /// <summary>The storages that take backups; only the named one, where one is named.</summary>
     public async Task<StorageCfg[]> Storages()
@@ -69,19 +85,26 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
         }
 
         var current = await guest.ReadOnAnyNode();
-        return ListIdentifiers(GuestConf.Parse(current.Type, text)).Intersect(ListIdentifiers(current.Conf)).Any();
+        var saved = GuestConf.Parse(current.Type, text);
+        var isSpare = SpareTags.Kept(current.Conf.Tags) is not null; // a restore has given it a new UUID
+        if (saved.SmbiosUuid is not null && current.Conf.SmbiosUuid is not null && !isSpare)
+        {
+            return saved.SmbiosUuid == current.Conf.SmbiosUuid;
+        }
+
+        return ListIdentifiers(saved).Intersect(ListIdentifiers(current.Conf)).Any();
     }
 
-    // Proxmox VE generates these for each new guest. A container without a network has only its name.
+    // Proxmox VE generates MAC addresses for each new guest. One without a network has only its name.
     private static string[] ListIdentifiers(GuestConf conf)
     {
-        string[] generated = [.. conf.Networks.Select(network => network.Mac).Append(conf.SmbiosUuid).OfType<string>()];
+        string[] generated = [.. conf.Networks.Select(network => network.Mac).OfType<string>()];
         return generated is [] ? [$"{conf.Name}"] : Array.ConvertAll(generated, identifier => identifier.ToUpperInvariant());
     }
 
     private async Task<List<Archive>?> IfTold(string storage)
     {
-        var type = (await guest.Read()).Type;
+        var type = (await guest.ReadOnAnyNode()).Type;
         try
         {
             return await On(storage, type);
@@ -99,7 +122,7 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
         return [.. Items(rows).Select(row => ArchiveOf(row, kind)).OfType<Archive>()];
     }
 
-    private static Archive? ArchiveOf(JsonElement row, string kind)
+    private static Archive? ArchiveOf(JsonElement row, string? kind)
     {
         string? state = null;
         if (Property(row, "verification") is { } verification)

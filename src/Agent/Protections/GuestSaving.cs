@@ -31,6 +31,16 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     /// <summary>Lets the owner's backup job save the guest first, so that it can't save an update that then turns out bad.</summary>
     public Task WaitForBackupJob(DateTimeOffset? startBy, JobProgress progress) => owners.WaitForJob(startBy, progress);
 
+    /// <summary>Waits again if we have made a backup, because a job that came due meanwhile starts the moment that ours ends.</summary>
+    public async Task WaitForQueuedBackupJob(DateTimeOffset? startBy, JobProgress progress)
+    {
+        if (steps.HasBegun("backup"))
+        {
+            owners.OwnBackupEnded = steps.EndedAt("backup");
+            await owners.WaitForJob(startBy, progress);
+        }
+    }
+
     public async Task<Evidence> Save(JobProgress progress)
     {
         var made = new Evidence();
@@ -148,7 +158,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
 
         if (!order.KeepsEarlier)
         {
-            await retention.Supersede(guest.Vmid, [], keep: 0);
+            retention.StartExpiry(guest.Vmid, except: []);
         }
 
         room.SetAside(update, file.Storages);
@@ -267,7 +277,8 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         retention.Track(guest.Vmid, archives, isHealthy, made);
         if (isHealthy)
         {
-            await retention.Supersede(guest.Vmid, archives, policy.BackupsToKeep());
+            retention.StartExpiry(guest.Vmid, except: archives);
+            await retention.RemoveSurplus(guest.Vmid, archives, policy.BackupsToKeep());
         }
 
         return new() { Backup = made.Point };

@@ -42,18 +42,7 @@ internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder o
         var snapshots = (await guest.Read()).Ours();
         if (keep)
         {
-            var healthy = RestorePoint.Before(update, snapshots);
-            var lastGood = healthy ?? guest.Node.Backups.List(guest.Vmid).LastOrDefault(backup => backup.Point.At >= update.Time)?.Point;
-            if (lastGood is { Kept: false })
-            {
-                await new OwnersBackups(guest).ReportBackupOfBadUpdate(lastGood.At, until: null);
-            }
-
-            guest.Node.Backups.SetKept(guest.Vmid, isKept: true);
-            if (healthy is not null)
-            {
-                await guest.Keep(healthy.Name);
-            }
+            await Keep(RestorePoint.Before(update, snapshots));
         }
         else if (prune)
         {
@@ -111,6 +100,27 @@ internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder o
         foreach (var snapshot in (await guest.Read()).Ours().Where(snapshot => snapshot.At >= since))
         {
             await guest.Release(snapshot.Name);
+        }
+    }
+
+    private async Task Keep(RestorePoint? snapshot)
+    {
+        guest.Node.Backups.SetKept(guest.Vmid, isKept: true);
+        try
+        {
+            if (snapshot is not null)
+            {
+                await guest.Keep(snapshot.Name);
+            }
+        }
+        finally
+        {
+            // Also when a backup's lock has refused the above, but only when the failure is first found.
+            if (order.Look is not { IsWorse: true })
+            {
+                var backup = guest.Node.Backups.List(guest.Vmid).LastOrDefault(tracked => tracked.Point.At >= update.Time)?.Point;
+                await new OwnersBackups(guest).ReportBackupOfBadUpdate((snapshot ?? backup)?.At ?? update.Time, until: null);
+            }
         }
     }
 

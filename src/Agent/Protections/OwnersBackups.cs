@@ -28,6 +28,9 @@ internal sealed class OwnersBackups(PveGuest guest)
     private readonly PveNode node = guest.Node;
     private readonly BackupJobs jobs = new(guest.Node.Host, guest.Node.Name, guest.Node.Reads, guest.Node.Clock);
 
+    /// <summary>When our own backup of the guest ended, whose log says nothing about the owner's job.</summary>
+    public DateTimeOffset? OwnBackupEnded { get; set; }
+
     // vzdump writes it again when it comes to the guest.
     private FileInfo LogOf(string kind) => new(node.Host.At($"/var/log/vzdump/{kind}-{guest.Vmid}.log"));
 
@@ -177,6 +180,11 @@ internal sealed class OwnersBackups(PveGuest guest)
     private DateTimeOffset? FindStartOfPendingJob()
     {
         var lastBackup = NewestLog?.LastWriteTimeUtc ?? DateTime.UnixEpoch;
+        if (lastBackup <= OwnBackupEnded)
+        {
+            lastBackup = DateTime.UnixEpoch;
+        }
+
         var pending = RunningTasks.On(node.Host).Where(task => task is { Type: "vzdump", Id: "" } && task.StartedAt > lastBackup);
         return pending.FirstOrDefault()?.StartedAt;
     }

@@ -39,9 +39,11 @@ internal sealed class ProtectionFacts(Host host, TimeProvider clock)
         try
         {
             var targets = new BackupTargets(host, await jobs.Enabled(cancellationToken));
+            var backups = new BackupLedger(host).List().ToLookup(backup => backup.Vmid, backup => backup.Storage);
             return [.. guests.Select(guest => guest with { NeedsBackupStorage = HasNone(guest.Vmid) })];
 
-            bool HasNone(Vmid vmid) => targets.ListJobStorages(vmid) is [] && targets.ListLocal(vmid, storages) is [];
+            bool HasNone(Vmid vmid) =>
+                targets.ListJobStorages(vmid) is [] && targets.ListWithoutJob(vmid, storages, backups[vmid].LastOrDefault()) is [];
         }
         catch (IOException)
         {

@@ -246,7 +246,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 string?[] warnings = [owed.Warning(done), await GuestWatch.AfterRollback(guest, back.To, done)];
                 if (done.RestoredAs is { } restored)
                 {
-                    guest.Node.Backups.SetKept(guest.Vmid, isKept: false);
+                    new BackupRetention(guest.Node).StartExpiry(guest.Vmid, except: []);
                     warnings = [.. warnings, .. await new BackupJobMembership(guest.Node).HandOver(guest, restored, back.MoveBackupJobs)];
                 }
                 else if (done.RolledBack)
@@ -272,6 +272,10 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             if (job is ProtectGuest)
             {
                 made = await saving.Save(progress);
+                if (made.Backup is not null && job is ProtectGuest { MayWait: true })
+                {
+                    await saving.WaitForQueuedBackupJob(job.StartBy, progress);
+                }
             }
 
             if (job is PruneSnapshots prune)

@@ -62,6 +62,11 @@ internal sealed partial class SnapshotSweep(PveNode node, JobRuntime jobs, ILogg
             }
         }
 
+        foreach (var storage in storages.Where(storage => storage.TakesBackups))
+        {
+            await Try(() => backups.Import(storage.Name));
+        }
+
         foreach (var backup in await backups.ListDue(storages, full))
         {
             await jobs.WhenIdle(backup.Vmid, () => Try(() => backups.Remove(backup)));
@@ -76,6 +81,10 @@ internal sealed partial class SnapshotSweep(PveNode node, JobRuntime jobs, ILogg
         if (isReplaced && (await spare.Process()).Status is not GuestStatus.Running)
         {
             await membership.RaiseAlerts(spare.Vmid, restored);
+        }
+        else if (isReplaced && placement.Conf is not null && await new PveGuest(node, restored).IsStopped())
+        {
+            membership.EndAlerts(restored); // the owner has gone back to the old guest
         }
     }
 

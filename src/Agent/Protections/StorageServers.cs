@@ -12,7 +12,7 @@ internal sealed class StorageServers(Host host)
     private string[][] Mounts => field ??= ReadTable("/proc/mounts");
 
     /// <summary>True for a storage on this host's own disks. A directory storage may be a share that is mounted by fstab.</summary>
-    public bool IsLocal(StorageCfg storage) => !storage.Shared && FindNetworkMount(storage) is null;
+    public bool IsLocal(StorageCfg storage) => storage is { Shared: false, Type: "dir" or "btrfs" } && FindNetworkMount(storage) is null;
 
     /// <summary>True when the storage's server has one of the guest's IP or MAC addresses.</summary>
     /// <param name="storage">The storage.</param>
@@ -72,7 +72,9 @@ internal sealed class StorageServers(Host host)
         var path = $"{storage.Path}/".Replace(" ", @"\040", StringComparison.Ordinal);
         var above = Mounts.Where(row => path.StartsWith($"{row[1].TrimEnd('/')}/", StringComparison.Ordinal));
         var mount = above.OrderBy(row => row[1].Length).LastOrDefault();
-        var isRemote = mount?[2] is "nfs" or "nfs4" or "cifs" or "smb3" or "ceph" or "autofs" or "fuse.sshfs" or "fuse.rclone";
+        var type = mount?[2] ?? string.Empty;
+        var isRemoteFuse = type.Split('.')[0] is "fuse" && type is not "fuse.mergerfs";
+        var isRemote = isRemoteFuse || type is "nfs" or "nfs4" or "cifs" or "smb3" or "ceph" or "9p" or "autofs";
         return isRemote ? mount : null;
     }
 

@@ -78,6 +78,10 @@ internal sealed class Save : IUpdateStep
         if (update.Saving is not null)
         {
             made = await update.Saving.Save(update.Progress);
+            if (made.Backup is not null && update.Job.CommandBefore is null && update.Installation.Started is null)
+            {
+                await update.Saving.WaitForQueuedBackupJob(update.Job.StartBy, update.Progress);
+            }
         }
 
         if (made.Snapshot is { } snapshot && update.Installation.Started is null && !await IsFresh(update, snapshot))

@@ -108,7 +108,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         ["backup-of-bad-update"] = new(
             "Backups may contain a bad update",
-            "Back the guest up again once it is healthy. If you need to restore it before then, choose a backup from before the update.")
+            "Once the guest is healthy, back it up again and remove that backup. Until then, restore only backups from before the update.")
         {
             Begins = "when an update fails its health checks or is rolled back, and one of your backups was made in the meantime.",
             Ends = "within an hour of the backup's removal, or after 7 days.",

@@ -19,8 +19,6 @@ public static class JobNeeds
         new(Capability.Protection, "snapshots, backups and probes", JobCode.NoProtection,
             job => job is ProtectionJob || job.Protection?.Policy.IsRequired() is true),
         new(Capability.BackupRetention, "keep_backups", JobCode.UnsupportedJob, KeepsMoreBackups),
-        new(Capability.BackupJobMoves, "changing backup jobs in a restore", JobCode.UnsupportedJob,
-            job => job is RollBackGuest { MoveBackupJobs: true }),
         new(Capability.Applications, "the names and digests of images", JobCode.UnsupportedJob,
             job => job is PatchJob patch && patch.Exclusions.Concat(patch.Versions ?? []).Any(name => name.Contains('/'))),
         new(Capability.Applications, "a protected update of images", JobCode.UnsupportedJob,

@@ -223,7 +223,7 @@ public static class ProtectionGaps
 
         if (policy.Storage is null && guest.NeedsBackupStorage)
         {
-            return "it is in no backup job, and no local storage is meant for its backups";
+            return "it is in no backup job, and every backup storage is either remote or has a job that excludes it";
         }
 
         return storages.Count is 0 ? $"{host.Name} has no enabled storage for backups" : null;

@@ -57,9 +57,6 @@ public static class Capability
     /// <summary>Keeping as many backups as the protection says, apart from the owner's retention.</summary>
     public const string BackupRetention = "backup-retention";
 
-    /// <summary>Giving a restored guest the old one's place in the owner's backup jobs.</summary>
-    public const string BackupJobMoves = "backup-job-moves";
-
     /// <summary>Removing a snapshot or backup by its name.</summary>
     public const string PointRemoval = "restore-point-removal";
 
@@ -73,7 +70,7 @@ public static class Capability
     public static IReadOnlyList<string> All { get; } =
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
-        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes, CephDaemons, BackupJobMoves,
+        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes, CephDaemons,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

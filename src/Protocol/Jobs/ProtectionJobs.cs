@@ -74,7 +74,10 @@ public sealed record RollBackGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, stri
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Update { get; init; }
 
-    /// <summary>True when a restored guest is to take the old one's place in the owner's backup jobs.</summary>
+    /// <summary>
+    /// True when a restored guest is to take the old one's place in the owner's backup jobs. An older agent still restores the guest, and
+    /// names the jobs in a warning.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool MoveBackupJobs { get; init; }
 }

@@ -40,7 +40,7 @@ public sealed class BackupJobMembershipTests : IDisposable
             [
                 "the restored guest 101 is missing from backup job offsite. "
                 + "To fix that, run: pvesh set /cluster/backup/offsite --vmid 101,200",
-                "set up for guest 101 what only the old guest has: replication 100-0",
+                "recreate these replication jobs for guest 101: 100-0",
                 "copy from the old guest what backups leave out: /srv/media",
             ],
             await HandOver(updatesJobs: false));

@@ -52,7 +52,7 @@ public sealed class BackupRetentionTests : IDisposable
                 for name in *; do
                   [ -e "$name" ] && read -r notes <$name || continue
                   protected=0; [ ! -e .$name ] || protected=1
-                  printf ',{"volid":"local:backup/%s","ctime":%s,"size":%s,' $name $name $((8 << 30))
+                  printf ',{"vmid":100,"volid":"local:backup/%s","ctime":%s,"size":%s,' $name $name $((8 << 30))
                   [ ! -e $root/verified-$name ] || printf '"verification":{"state":"%s"},' $(cat $root/verified-$name)
                   printf '"notes":"%s","protected":%s}' "$notes" $protected
                 done; echo ] ;;
@@ -224,6 +224,42 @@ public sealed class BackupRetentionTests : IDisposable
     }
 
     [Fact]
+    public async Task An_older_backup_is_the_last_good_one_again_when_the_owner_has_deleted_the_newest()
+    {
+        PutOurs(1);
+        await host.Save(Backup);
+        File.Delete(FileOf(100));
+        host.Free("local", 1, 100);
+
+        await host.Sweep();
+
+        Assert.Equal([1], Times());
+    }
+
+    [Fact]
+    public async Task The_backups_of_an_earlier_agent_expire_too()
+    {
+        await SweepAfterUpgrade();
+        await Play("gets snapshots");
+        host.Clock.Skip(TimeSpan.FromDays(31));
+
+        await host.Sweep();
+
+        Assert.Empty(Times());
+    }
+
+    [Fact]
+    public async Task A_guest_without_a_job_keeps_the_remote_storage_that_an_earlier_agent_used()
+    {
+        host.Files.Write("etc/pve/storage.cfg", "nfs: local\n\tcontent backup\n");
+        Assert.True((await host.Seen()).NeedsBackupStorage);
+        await SweepAfterUpgrade();
+
+        Assert.False((await host.Seen()).NeedsBackupStorage);
+        Assert.NotNull((await host.Save(Backup with { Storage = null })).Backup);
+    }
+
+    [Fact]
     public async Task A_run_makes_one_backup_of_a_guest()
     {
         var now = host.Clock.GetUtcNow().ToUnixTimeSeconds();
@@ -338,6 +374,14 @@ public sealed class BackupRetentionTests : IDisposable
             await host.Sweep();
             host.Vm(Config);
         }
+    }
+
+    // An earlier agent has left a backup and a job in its journal.
+    private async Task SweepAfterUpgrade()
+    {
+        PutOurs(1);
+        await host.Save(new Protection(), 9);
+        await host.Sweep();
     }
 
     private void PutOurs(params long[] times) => Array.ForEach(times, time => Put(time, Ours, isProtected: true));

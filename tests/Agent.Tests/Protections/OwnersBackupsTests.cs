@@ -39,9 +39,7 @@ public sealed class OwnersBackupsTests : IDisposable
     [Fact]
     public async Task No_copy_is_begun_until_a_job_that_runs_has_come_to_the_container()
     {
-        Assert.True(ProcessStat.TryParse(File.ReadAllText("/proc/self/stat"), out var process));
-        var began = DateTimeOffset.UtcNow.AddMinutes(-5).ToUnixTimeSeconds();
-        host.Files.Write("var/log/pve/tasks/active", $"UPID:pve1:{process.Pid:X8}:{process.StartTime:X8}:{began:X8}:vzdump::root@pam: 0\n");
+        StartJob();
 
         Assert.StartsWith("a backup job runs", (await Assert.ThrowsAsync<StepException>(Copy)).Message);
         Assert.Empty(host.Calls);
@@ -160,6 +158,27 @@ public sealed class OwnersBackupsTests : IDisposable
         Assert.Equal(waited, minute);
     }
 
+    [Fact]
+    public async Task A_job_that_has_queued_behind_our_backup_saves_the_guest_before_the_update()
+    {
+        StartJob();
+        host.Files.Command("vzdump", "mkdir -p $root/var/log/vzdump; : >$root/var/log/vzdump/lxc-100.log");
+        var saving = host.Saving(ProtectionMethod.Backup);
+        var progress = new JobProgress(() => { }, _ => { }, _ => { }, default);
+        await saving.Save(progress);
+        var waits = 0;
+        host.Clock.Hurried = true;
+        host.Clock.OnWait = () =>
+        {
+            waits++;
+            File.SetLastWriteTimeUtc(host.Files.Host.At("/var/log/vzdump/lxc-100.log"), DateTime.UtcNow.AddMinutes(1));
+        };
+
+        await saving.WaitForQueuedBackupJob(startBy: null, progress);
+
+        Assert.Equal(1, waits);
+    }
+
     [Theory]
     [InlineData(-30, false)]
     [InlineData(-15, true)]
@@ -180,6 +199,13 @@ public sealed class OwnersBackupsTests : IDisposable
     }
 
     public void Dispose() => host.Dispose();
+
+    private void StartJob()
+    {
+        Assert.True(ProcessStat.TryParse(File.ReadAllText("/proc/self/stat"), out var process));
+        var began = DateTimeOffset.UtcNow.AddMinutes(-5).ToUnixTimeSeconds();
+        host.Files.Write("var/log/pve/tasks/active", $"UPID:pve1:{process.Pid:X8}:{process.StartTime:X8}:{began:X8}:vzdump::root@pam: 0\n");
+    }
 
     private Action SkipOnce(Func<bool> hasBegun, int minutes)
     {

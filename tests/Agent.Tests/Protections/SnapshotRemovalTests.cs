@@ -52,7 +52,7 @@ public sealed class SnapshotRemovalTests : IDisposable
         Assert.Empty(host.Calls);
         Assert.Null((await host.Inventory()).Host!.ProtectionNotes);
 
-        host.Files.Command("pvesh", """sed -i "s/^#.*/#$4/" $root/etc/pve/nodes/pve1/lxc/100.conf""");
+        host.Files.Command("pvesh", """[ $1 = get ] || sed -i "s/^#.*/#$4/" $root/etc/pve/nodes/pve1/lxc/100.conf""");
         await host.Sweep();
         Assert.True(Assert.Single((await host.Guest.Read()).Ours()).Kept);
         Assert.Empty(host.Node.Notes.All());
