@@ -136,10 +136,10 @@ build_tests() {
     if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then systems+=(lab); fi
     if has Chaos Dashboard Demo EndToEnd Lab; then systems+=(host-9.2); fi
     if has EndToEnd Lab Scripts; then systems+=(dnf zypper pacman); fi
-    if has EndToEnd; then systems+=(systemd); fi
+    if has EndToEnd; then systems+=(systemd docker); fi
     if has EndToEnd Lab; then systems+=(debian12-small); fi
     if has EndToEnd || { has Lab && [[ $size == long ]]; }; then systems+=(ceph); fi
-    if has EndToEnd && [[ $size == long ]]; then systems+=(docker services debian12-services template); fi
+    if has EndToEnd && [[ $size == long ]]; then systems+=(services debian12-services template); fi
     if has Scripts; then systems+=(bookworm); fi
     if needs_thin_pool; then systems+=(thin-pool zfs guest-agent); fi
     if [[ ${#systems[@]} -gt 0 ]]; then

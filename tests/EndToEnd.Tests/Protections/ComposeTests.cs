@@ -57,7 +57,6 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     private string Id => machine is null ? $"{vmid}" : "systemd-01";
 
     [Fact]
-    [Long] // it needs a system with Docker; Scripts has the same steps without an engine
     public async Task A_new_image_is_found_without_a_pull_and_installed_and_an_unhealthy_one_is_rolled_back_and_held()
     {
         await Begin(0, Shop, "docker compose up -d");

@@ -12,7 +12,7 @@ public sealed class ProtectionLab : IAsyncLifetime
     internal static readonly int Many =
         int.Parse(Environment.GetEnvironmentVariable("NANNY_PROTECTED_GUESTS") ?? TestSize.Of("4", "6"), CultureInfo.InvariantCulture);
 
-    /// <summary>The first of the containers with Docker, which are off. Only long runs have them.</summary>
+    /// <summary>The first of the containers with Docker, which are off. Long runs have more of them.</summary>
     internal const int FirstWithDocker = 150;
 
     /// <summary>A container with Podman, which is off. Only long runs have it.</summary>
@@ -133,7 +133,7 @@ public sealed class ProtectionLab : IAsyncLifetime
             .. Enumerable.Range(1, 3).Select(at => $"host {at} pve{at} 10.97.0.1{at}"),
             .. Enumerable.Range(First, Others + Many).Select(vmid => $"guest {vmid} lxc pve1 off web-{vmid}"),
             .. WithSystemd.Select(vmid => $"guest {vmid} lxc pve1 off systemd-{vmid} systemd"),
-            .. Enumerable.Range(FirstWithDocker, TestSize.Of(0, 8)).Select(vmid => $"guest {vmid} lxc pve1 off docker-{vmid} docker"),
+            .. Enumerable.Range(FirstWithDocker, TestSize.Of(4, 8)).Select(vmid => $"guest {vmid} lxc pve1 off docker-{vmid} docker"),
             .. TestSize.Of<string[]>([], [$"guest {WithPodman} lxc pve1 off podman-{WithPodman} podman"]),
             .. TestSize.Of<string[]>([], [$"guest {VmWithDocker} qemu pve1 off docker-{VmWithDocker} docker"]),
             "guest 201 qemu pve1 off by-guest-agent", "guest 202 qemu pve1 off by-own-agent",
