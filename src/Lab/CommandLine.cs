@@ -69,13 +69,13 @@ internal static class CommandLine
         var plan = new Option<string?>("--plan")
         {
             Description = "Hosts and guests from a file instead of counts: lines `host ID NAME IP [RELEASE] [votes=N]`, "
-                + "`guest VMID lxc|qemu HOST on|off NAME [family=apt|dnf|zypper|pacman] [systemd|docker|podman] "
+                + "`guest VMID lxc|qemu HOST on|off NAME [family=apt|dnf|dnf5|zypper|pacman] [systemd|docker|podman] "
                 + "[image|bare-image] [packages=A,B+C]`, `ha VMID`, `qdevice IP`, `ceph HEALTH_OK|HEALTH_WARN|HEALTH_ERR|real`.",
             HelpName = "FILE",
         };
         var families = new Option<string[]>("--family")
         {
-            Description = "A container more, 300 and up, of another family: dnf, zypper or pacman. Can be given several times.",
+            Description = "A container more, 300 and up, of another family: dnf, dnf5, zypper or pacman. Can be given several times.",
             HelpName = "FAMILY",
             DefaultValueFactory = _ => [],
         };

@@ -39,13 +39,13 @@ public sealed record PlannedHost(string Name, int Id, string Ip, string Release 
 /// <param name="Node">The host it is made on.</param>
 /// <param name="Kind"><c>lxc</c> or <c>qemu</c>. A VM is a conf file, and a process without anything in it while it is on.</param>
 /// <param name="IsWanted">Whether `up` wants it running.</param>
-/// <param name="Family">Of a container: <c>apt</c>, <c>dnf</c>, <c>zypper</c> or <c>pacman</c>.</param>
+/// <param name="Family">Of a container: <c>apt</c>, <c>dnf</c>, <c>dnf5</c>, <c>zypper</c> or <c>pacman</c>.</param>
 /// <param name="IsPrivileged">Whether a container's root is this machine's. Proxmox VE makes none such unless it is asked to.</param>
 public sealed record PlannedGuest(
     int Vmid, string Name, string Node, string Kind, bool IsWanted, string Family = "apt", bool IsPrivileged = false)
 {
     /// <summary>The families there are.</summary>
-    public static IReadOnlyList<string> Families { get; } = ["apt", "dnf", "zypper", "pacman"];
+    public static IReadOnlyList<string> Families { get; } = ["apt", "dnf", "dnf5", "zypper", "pacman"];
 
     /// <summary>True for a Debian container that boots with systemd, and has nginx, PostgreSQL, ssh and cron.</summary>
     public bool HasSystemd { get; init; }
@@ -75,7 +75,7 @@ public sealed record PlannedGuest(
     public bool IsOnBridge => IsBridged || IsDebian12 || Packages is not null;
 
     /// <summary>What Proxmox VE writes as <c>ostype</c> into its conf.</summary>
-    public string OsType => Family switch { "dnf" => "centos", "zypper" => "opensuse", "pacman" => "archlinux", _ => "debian" };
+    public string OsType => Family switch { "dnf" or "dnf5" => "centos", "zypper" => "opensuse", "pacman" => "archlinux", _ => "debian" };
 
     /// <summary>
     /// Reads a line <c>guest VMID KIND HOST on|off NAME [family=FAMILY] [privileged] [systemd|docker|podman] [image|bare-image]

@@ -27,6 +27,9 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
     /// <summary>Under the containers of `pct create`.</summary>
     private const string Template = "template";
 
+    /// <summary>The directories <c>gawk</c>, <c>mawk</c> and <c>busybox</c>, each with an <c>awk</c> that runs on any system.</summary>
+    private const string Awks = "awks";
+
     private const string Host = "host-";
 
     /// <summary>What can be asked for: plain Debian by release, and what stands on it.</summary>
@@ -44,6 +47,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         GuestAgent,
         Receivers,
         Ceph,
+        Awks,
         .. DebianSystem.Releases,
     ];
 
@@ -61,6 +65,13 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
             string[] arguments = [mirror ?? DebianSystem.Mirror(), BaseRootfs.Release];
             var layer = new Layer(cache, below, say).Ready(name, Resource.Text($"layer/{name}.sh"), arguments);
             return $"{layer}/upper:{below}";
+        }
+
+        if (name is Awks)
+        {
+            var below = await debian.Ready(BaseRootfs.Release, cancellationToken);
+            string[] arguments = [mirror ?? DebianSystem.Mirror(), await DebianSystem.ReadExpirySetting()];
+            return $"{new Layer(cache, below, say).Ready(Awks, Resource.Text("layer/awks.sh"), arguments)}/own";
         }
 
         if (name is ThinPool)

@@ -1,3 +1,5 @@
+using CliWrap;
+using CliWrap.Buffered;
 using NannyOrleans.Lab.Linux;
 
 namespace NannyOrleans.Lab.Base;
@@ -23,6 +25,15 @@ internal sealed class DebianSystem(SystemCache cache, string? mirror)
             .Select(f => (f, File.ReadAllText(f))).ToList();
         return Releases.Reverse().Select(release => AptMirror.Find(files, release)).FirstOrDefault(found => found is not null)
             ?? throw new LabFailure($"no source of Debian's {string.Join(" or ", Releases)} in /etc/apt: name a mirror with --mirror");
+    }
+
+    /// <summary>This machine's <c>Acquire::Check-Valid-Until</c>, which is off where its mirror is a snapshot.</summary>
+    /// <remarks>Layers from Debian's testing release follow this setting, because that release's index expires after a week.</remarks>
+    public static async Task<string> ReadExpirySetting()
+    {
+        var result = await Cli.Wrap(Programs.Need("apt-config", "apt"))
+            .WithArguments(["shell", "check", "Acquire::Check-Valid-Until/b"]).ExecuteBufferedAsync();
+        return result.StandardOutput.Trim() is "check='false'" ? "no" : "yes";
     }
 
     private async Task Make(string release, string building, CancellationToken cancellationToken)

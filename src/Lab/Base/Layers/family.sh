@@ -1,12 +1,14 @@
 #!/bin/sh
-# Makes a container of another family of the base it runs in: family.sh FAMILY MIRROR. The family's own package manager, its own database with the
-# lab's packages in their old versions, and a repository at /srv/repo with newer ones. Nothing of apt can be run afterwards.
+# Makes a container of another family of the base it runs in: family.sh FAMILY MIRROR RELEASE [CHECK-VALID-UNTIL]
+# It has the family's own package manager, its own database with the lab's packages in their old versions, and a repository at /srv/repo
+# with newer ones. Nothing of apt can be run afterwards.
 set -eu
-family=$1 mirror=$2
+family=$1 mirror=$2 release=$3
 umask 022
-echo "deb [trusted=yes lang=none] $mirror trixie main" >/etc/apt/sources.list
+echo "deb [trusted=yes lang=none check-valid-until=${4:-yes}] $mirror $release main" >/etc/apt/sources.list
 apt-get -q update >/dev/null
-install() { apt-get -q -y --no-install-recommends install "$@" >/dev/null; }
+# All these distributions use gawk, which becomes "awk" when it is installed.
+install() { apt-get -q -y --no-install-recommends install gawk "$@" >/dev/null; }
 rm -rf /srv/repo
 mkdir -p /srv/repo /tmp/old
 
@@ -53,6 +55,8 @@ rpm_family() {
     mkdir -p /etc/rpm
     # Debian keeps rpm's database in the user's home.
     echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros
+    # By default, rpm 6 refuses unsigned packages such as the lab's.
+    echo '%_pkgverify_level digest' >>/etc/rpm/macros
     mkdir -p /var/lib/rpm
     # The release's package, which managers look for, has what the system brings from elsewhere.
     cat >/tmp/lab.spec <<END
@@ -101,12 +105,13 @@ package_of() { # DIRECTORY NAME VERSION: pacman's, by hand
 }
 
 case $family in
-    dnf)
-        install dnf rpm createrepo-c file
+    dnf | dnf5)
+        install "$family" rpm createrepo-c file
         rpm_family rocky-release
         mkdir -p /etc/yum.repos.d /etc/dnf
         printf '[lab]\nname=Lab\nbaseurl=file:///srv/repo\nenabled=1\ngpgcheck=0\nmetadata_expire=1\n' >/etc/yum.repos.d/lab.repo
         printf '[main]\ngpgcheck=0\ninstallonly_limit=3\nclean_requirements_on_remove=True\nbest=True\n' >/etc/dnf/dnf.conf
+        [ -e /usr/bin/dnf ] || ln -s dnf5 /usr/bin/dnf
         [ -e /usr/bin/yum ] || ln -s dnf /usr/bin/yum
         id='NAME="Rocky Linux"\nVERSION="9.4 (Blue Onyx)"\nID="rocky"\nID_LIKE="rhel centos fedora"\nVERSION_ID="9.4"\nPRETTY_NAME="Rocky Linux 9.4 (Blue Onyx)"\n'
         ;;
