@@ -102,11 +102,11 @@ apk_list='
     }
     function put(   i, field, origin, repository, has_later, has_vendor, of_alpine) {
         for (i = 1; i <= offers[name]; i++) {
-            split(offer[name, i], field, "\t"); of_alpine = is_own(field[2], field[3])
+            split(offer[name, i], field, "\t"); of_alpine = is_own(field[2] "", field[3] "")
             if (field[1] "" == version "" && origin != "d") {
-                origin = of_alpine ? "d" : "o"; repository = title_of(field[2], field[3], of_alpine)
+                origin = of_alpine ? "d" : "o"; repository = title_of(field[2] "", field[3] "", of_alpine)
             }
-            if (of_alpine && is_above(field[1], version)) has_later = 1
+            if (of_alpine && is_above(field[1] "", version)) has_later = 1
             if (!of_alpine && field[3] == "" && field[2] !~ /^\/media\//) has_vendor = 1
         }
         if (origin == "o" && repository ~ /^\/media\//) origin = repository = "" # the installation medium

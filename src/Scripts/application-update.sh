@@ -548,7 +548,7 @@ has_gone_down() {
     # shellcheck disable=SC2016 # awk's own text
     LC_ALL=C awk -F '\t' "$version_functions"'
         FILENAME == ARGV[1] { before[$1] = $2; file[$1] = $4; next }
-        before[$1] != "" && $2 != "" && file[$1] == $4 && compare(before[$1], $2) == "higher" { found = 1 }
+        before[$1] != "" && $2 != "" && file[$1] == $4 && compare(before[$1] "", $2) == "higher" { found = 1 }
         END { exit !found }' "$work/parts-before" "$work/parts"
 }
 

@@ -97,7 +97,7 @@ finish() {
                 member("left_alone", $6) member("reason", $7) $8 "}"
         }
         END {
-            for (i = 1; i <= count; i++) items = add(items, item[names[i]])
+            for (i = 1; i <= count; i++) items = add(items, item[names[i]] "")
             printf "{\"family\":%s,\"mode\":%s,\"packages\":[%s],\"kept_back\":[%s],\"held\":[%s],\"removed\":[],\"failed\":[%s]", \
                 quote(family), quote(mode), packages, kept, held, failed
             printf ",\"reboot_required\":false,\"services_to_restart\":null,\"warnings\":[%s]", warnings

@@ -123,7 +123,7 @@ write_preferences() {
             bare = $1; sub(/:.*/, "", bare)
             hit = 0
             for (i = 1; i <= count; i++) {
-                if (bare ~ regex(patterns[i]) || (bare ":" $2) ~ regex(patterns[i])) { hit = 1; used[i] = 1 }
+                if (bare ~ regex(patterns[i] "") || (bare ":" $2) ~ regex(patterns[i] "")) { hit = 1; used[i] = 1 }
             }
             if (!hit) next
             print $1 > excluded

@@ -106,11 +106,11 @@ print_traits() {
             while ((getline path <(stem ".list")) > 0) {
                 base = path; sub(/.*\//, "", base)
                 if (path ~ /\/sysctl[.](d\/|conf$)/) sets_kernel = 1
-                if (path ~ /\/systemd\/system\/[^\/]*[.]service$/) add_units(instances[base])
+                if (path ~ /\/systemd\/system\/[^\/]*[.]service$/) add_units(instances[base] "")
                 base = substr(base, 1, 15)
                 if (path !~ /\/(s?bin|libexec|lib\/systemd)\// || !(base in units)) continue
                 add("process " base)
-                add_units(units[base])
+                add_units(units[base] "")
             }
             while ((getline line <(stem ".postinst")) > 0) if (line ~ /^[^#]*(sysctl|\/proc\/sys\/net)/) sets_kernel = 1
             close(stem ".list"); close(stem ".postinst")
@@ -136,7 +136,7 @@ print_traits() {
             if (name in bare) read_files("/var/lib/dpkg/info/" bare[name])
             if (name in bare) read_files("/var/lib/dpkg/info/" bare[name] ":" architecture[name])
             all = all (all == "" ? "" : ",") "{\"name\":" quote(name) ",\"version\":" quote($3) \
-                ",\"source\":" quote(source[name] == "" ? name : source[name]) ($4 == 1 ? ",\"security\":true" : "") \
+                ",\"source\":" quote(source[name] == "" ? name : source[name] "") ($4 == 1 ? ",\"security\":true" : "") \
                 (runs == "" ? "" : ",\"runs\":[" runs "]") (sets_kernel ? ",\"sets_kernel\":true" : "") \
                 (state[name] ~ /^half-/ ? ",\"half_installed\":true" : "") "}"
         }
@@ -231,7 +231,7 @@ remove_downloads() {
                 if (key !~ /^(binary::apt(-get)?::)?apt::keep-downloaded-packages $/) continue
                 if (tolower(setting[key]) ~ /^(1|true|yes|on|with|enable)$/) exit
             }
-            archives = below(below(setting["dir "], setting["dir::cache "]), setting["dir::cache::archives "])
+            archives = below(below(setting["dir "] "", setting["dir::cache "] ""), setting["dir::cache::archives "] "")
         }
         status == 0 || now[$1] "" == $3 "" {
             version = $3; gsub(/:/, "%3a", version)

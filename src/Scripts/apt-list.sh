@@ -115,35 +115,35 @@ origin_functions='
     function words_of(version) { sub(/.*-/, "", version); gsub(/[^A-Za-z]+/, " ", version); return version }
     # A word that the distribution has in its next version too is its own.
     function has_own_words(name, version) {
-        return (name in newer_own) && words_of(version) == words_of(newer_own[name]) && release_in(version) == release_in(newer_own[name])
+        return (name in newer_own) && words_of(version) == words_of(newer_own[name] "") && release_in(version) == release_in(newer_own[name] "")
     }
     function series_of(version) { return match(version, /^[0-9]+[.][0-9]+/) ? substr(version, 1, RLENGTH) : version }
     function upstream_series(version) { sub(/^[0-9]+:/, "", version); return series_of(version) }
     # Debian has builds with a wrong number, such as "+deb131u3", and "+deb11u1" in Debian 12. Its next version continues their series.
     function is_misnumbered(name, version) {
         if (base == "ubuntu" || !(name in newer_own) || has_foreign_word(version)) return 0
-        return upstream_series(version) == upstream_series(newer_own[name])
+        return upstream_series(version) == upstream_series(newer_own[name] "")
     }
     # A build of the distribution that no archive has in any version, and that does not name this release. While the archive of the
     # release itself is missing, that is true of all packages and says nothing.
     function is_left_over(i) {
-        if (origin[i] != "o" || kernel[i] != "" || (names[i] in newest_offer) || has_foreign_word(version[i])) return 0
+        if (origin[i] != "o" || kernel[i] != "" || (names[i] in newest_offer) || has_foreign_word(version[i] "")) return 0
         if (own_number == "" || !(("base-files" in own_version) || ("dpkg" in own_version))) return 0
-        if (release_in(version[i]) == "") return maintainer[i] ~ of_distribution
-        return names_other_release(version[i]) && (base != "ubuntu" || maintainer[i] ~ of_distribution)
+        if (release_in(version[i] "") == "") return maintainer[i] ~ of_distribution
+        return names_other_release(version[i] "") && (base != "ubuntu" || maintainer[i] ~ of_distribution)
     }
 
     # The version that has a hole is the one that the archive has dropped. "?" leaves it to the maintainer of the next version.
     function judge_dropped(i,   name) {
         name = names[i]
         if (tolower(maintainer[i]) ~ /^proxmox|@proxmox[.]com/ || version[i] ~ /[-+~.](pve|pmx|pmg|pbs)[0-9]/) return "p"
-        if (has_foreign_mark(version[i]) && !has_own_words(name, version[i]) && !is_misnumbered(name, version[i])) return "o"
-        if (own_number != "" && release_in(version[i]) == own_number && (base != "ubuntu" || maintainer[i] ~ of_distribution)) return "d"
+        if (has_foreign_mark(version[i] "") && !has_own_words(name, version[i] "") && !is_misnumbered(name, version[i] "")) return "o"
+        if (own_number != "" && release_in(version[i] "") == own_number && (base != "ubuntu" || maintainer[i] ~ of_distribution)) return "d"
         if (name in newer_own) return maintainer[i] ~ of_distribution ? "d" : "?"
         if (name in offered_by_proxmox) return "p"
         # Each build of a kernel has a name of its own, which goes with it. Mainline builds of Ubuntu have the revision 060800.
         if (maintainer[i] !~ /debian-kernel@|kernel-team@lists[.]ubuntu/ || (name in own_version) || version[i] ~ /-0[0-9]/) return "o"
-        return (source[i] in own_series) && !((source[i], series_of(version[i])) in own_series) ? "o" : "d"
+        return (source[i] in own_series) && !((source[i], series_of(version[i] "")) in own_series) ? "o" : "d"
     }
     function ask_for_maintainers(   i, file, command, line, name, said) {
         file = work "/doubts"
@@ -196,24 +196,24 @@ apt_list='
             if (origin[i] == "p" && kernel[i] == running) { in_use = version[i]; owner = names[i] }
         }
         for (i = 1; i <= count && owner != ""; i++) {
-            if (origin[i] != "p" || kernel_series(names[i]) != series_of(running)) continue
+            if (origin[i] != "p" || kernel_series(names[i] "") != series_of(running)) continue
             if (kernel[i] != "" && version[i] != in_use) print 0, names[i], version[i], "installed", in_use, owner > changelogs
-            if (kernel[i] != "" || !(names[i] in pending) || series_of(version[i]) != series_of(running)) continue
+            if (kernel[i] != "" || !(names[i] in pending) || series_of(version[i] "") != series_of(running)) continue
             print 1, names[i], pending[names[i]], "pending", in_use, owner > changelogs
         }
     }
     # Each series of the kernel was built from the source pve-kernel once, so that name does not tell whose entries they are.
     function want_own_changelogs(   i) {
         for (i = 1; i <= count; i++) {
-            if (origin[i] != "p" || source[i] == "pve-kernel" || (kernel_series(source[i]) != "" && kernel[i] == "")) continue
+            if (origin[i] != "p" || source[i] == "pve-kernel" || (kernel_series(source[i] "") != "" && kernel[i] == "")) continue
             print source[i], source_version[i], names[i] > (work "/own-changelogs")
         }
     }
     # True of a package that is a kernel of the same series as the kernel i, or brings one. Makers name their metapackages as they like.
     function brings_kernel(j, i,   offer) {
         offer = newest_offer[names[j]]; sub(/^[0-9]+:/, "", offer)
-        if (series_of(offer) != series_of(kernel[i])) return 0
-        if (origin[i] == "p") return kernel_series(names[j]) != ""
+        if (series_of(offer) != series_of(kernel[i] "")) return 0
+        if (origin[i] == "p") return kernel_series(names[j] "") != ""
         return names[j] ~ /^linux-image/ || (names[j] ~ /^linux-/ && origin[j] != "d" && maintainer[j] == maintainer[i])
     }
     # No advisory speaks for these kernels, so it matters whether updates still come for them.
@@ -223,16 +223,16 @@ apt_list='
             found = 0
             for (j = 1; j <= count; j++) {
                 if (!(names[j] in newest_offer) || (j != i && !brings_kernel(j, i))) continue
-                print "k", series_of(kernel[i]), newest_offer[names[j]]; found = 1
+                print "k", series_of(kernel[i] ""), newest_offer[names[j]]; found = 1
             }
-            if (!found) print "k", series_of(kernel[i]), ""
+            if (!found) print "k", series_of(kernel[i] ""), ""
         }
     }
     # Those that guests and the network can reach come first.
     function want_other_changelogs(   i, key, first, members, rank) {
         for (i = 1; i <= count; i++) {
             if (origin[i] != "p" || !(names[i] in pending) || version[i] != source_version[i]) continue
-            if (kernel_series(names[i]) != "" || kernel_series(source[i]) != "") continue
+            if (kernel_series(names[i] "") != "" || kernel_series(source[i] "") != "") continue
             key = source[i] " " version[i]
             if (!(key in first)) first[key] = i
             members[key] = members[key] " " names[i]
@@ -325,7 +325,7 @@ apt_list='
         for (i = 1; i <= count; i++) if (origin[i] == "d") is_own_build[source[i], source_version[i]] = 1
         for (i = 1; i <= count; i++) {
             name = names[i]
-            if (origin[i] == "o" && (i in is_dropped) && !(name in own_version) && !has_foreign_mark(version[i]) \
+            if (origin[i] == "o" && (i in is_dropped) && !(name in own_version) && !has_foreign_mark(version[i] "") \
                 && ((source[i], source_version[i]) in is_own_build)) origin[i] = "d"
             if (name in is_pinned) is_held[i] = 1
             flags = is_left_over(i) ? "l" : ""

@@ -179,11 +179,11 @@ mark_plan() {
     with_versions '
         function has_fix(name,   i) {
             for (i = 1; i < now[name]; i++) if (kind[name, i] == "security") return 1
-            return (name in offer) && fix_from(name, offer[name])
+            return (name in offer) && fix_from(name, offer[name] + 0)
         }
         FILENAME ~ /\/removals$/ { goes[$1] = 1; next }
         FILENAME ~ /\/replacements$/ { if ($1 == "Replaces" && ($2 in goes) && has_fix($2)) is_heir[$3] = 1; next }
-        ($1, $3) in place { $4 = marking($1, place[$1, $3]) }
+        ($1, $3) in place { $4 = marking($1, place[$1, $3] + 0) }
         $1 in is_heir { $4 = 1 }
         { print }' "$work/removals" "$work/replacements" "$work/plan" >"$work/marked"
     mv "$work/marked" "$work/plan" || fail no-space 'The plan cannot be written.'
@@ -216,7 +216,7 @@ find_waiting_fixes() {
         END {
             for (p = 1; p <= packages; p++) {
                 name = names[p]
-                if ((name in settled) || !(name in now) || !(name in offer) || !(fix = fix_from(name, offer[name]))) continue
+                if ((name in settled) || !(name in now) || !(name in offer) || !(fix = fix_from(name, offer[name] + 0))) continue
                 print name, (fix != offer[name] && priority[name, fix] > 0 ? version[name, fix] : "")
             }
         }' "$work/plan" "$work/holds" "$work/excluded" "$work/ring" >"$work/waiting"
@@ -227,7 +227,7 @@ find_waiting_fixes() {
 keep_to_security() {
     cp "$work/plan" "$work/offered" || fail no-space 'The plan cannot be written.'
     find_updates_of_replaced
-    asked_for='$2 != "" && (($1, $3) in place) && is_asked_for($1, place[$1, $3])'
+    asked_for='$2 != "" && (($1, $3) in place) && is_asked_for($1, place[$1, $3] + 0)'
     with_versions "$asked_for" "$work/offered" >"$work/needed"
     find_others
     [ -s "$work/others" ] || return 0
@@ -243,7 +243,7 @@ keep_to_security() {
     with_versions '
         FILENAME ~ /\/removals$/ { goes[$1] = 1; next }
         $1 in goes { next }
-        (($1, $3) in place) && marking($1, place[$1, $3]) == 0 { others++; next }
+        (($1, $3) in place) && marking($1, place[$1, $3] + 0) == 0 { others++; next }
         {
             print $1 > (work "/unmarked")
             source = (($1, $3) in place) ? repository[$1, place[$1, $3]] : $5
@@ -303,7 +303,7 @@ find_held() {
                 reached = (name in planned) ? planned[name] : now[name]
                 hidden = hidden_fix(name)
                 if (name in reason) {
-                    if (hidden || candidate != now[name]) hold(name, reason[name], hidden ? hidden : candidate)
+                    if (hidden || candidate != now[name]) hold(name, reason[name] "", hidden ? hidden : candidate)
                     continue
                 }
                 if (hidden) {

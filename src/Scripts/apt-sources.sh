@@ -53,7 +53,7 @@ forget_old_cache() {
         END {
             for (i = split("pkgcache srcpkgcache", names, " "); i > 0 && has_new_list; i--) {
                 file = setting["dir::cache::" names[i] " "]
-                if (file != "") print below(below(setting["dir "], setting["dir::cache "]), file)
+                if (file != "") print below(below(setting["dir "] "", setting["dir::cache "] ""), file)
             }
         }' "$work/config" "$work/log" >"$work/caches"
     while IFS= read -r cache; do [ ! -f "$cache" ] || rm -f -- "$cache"; done <"$work/caches"
@@ -257,7 +257,7 @@ source_functions='
     }
     function is_installed_release(name) {
         if (name != "") return name == codename
-        return installed_number && number(field["Version"]) == installed_number
+        return installed_number && number(field["Version"] "") == installed_number
     }
 
     function source_in_file(   entry) { entry = $7; sub(/:[0-9]+$/, "", entry); return source " in " entry }
@@ -265,7 +265,7 @@ source_functions='
     # Backports and mirrors are told apart from the distribution itself, which alone says what components the machine uses.
     function judge_origin(   origin, name) {
         origin = tolower(field["Origin"])
-        name = release_of(field["Codename"])
+        name = release_of(field["Codename"] "")
         if (origin == base || origin == os["ID"]) judge_release("distribution", "itself")
         else if (origin == base " backports") judge_release("distribution", "backports")
         else if (base == "debian" && origin == "proxmox") judge_release("proxmox")
@@ -277,10 +277,10 @@ source_functions='
     function is_numbered(name) { return name == codename || ((name in rank) && rank[name] < rank["sid"]) }
 
     function judge_release(group, kind,   name, moved) {
-        name = release_of(field["Codename"])
-        moved = release_of(changed[source])
+        name = release_of(field["Codename"] "")
+        moved = release_of(changed[source] "")
         if (kind == "mirror" && !is_numbered(moved)) moved = ""
-        if (is_later(name, field["Version"], field["Suite"])) {
+        if (is_later(name, field["Version"] "", field["Suite"] "")) {
             print "later", group, $8, source_in_file() " is " (name == "" ? field["Version"] : name), name
         } else if (moved != "" && (is_later(moved, "", "") || (moved != codename && !(moved in rank) && name == codename))) {
             print "moved", group, $8, source_in_file() " is " moved " now"
@@ -296,7 +296,7 @@ source_functions='
     function judge_security(   origin, name, wanted, is_pocket, is_main, i, offered) {
         is_main = is_listed && ($5 == "main" || $5 == "")
         origin = tolower(field["Origin"])
-        name = release_of(field["Codename"] == "" && field["Suite"] !~ /stable/ ? field["Suite"] : field["Codename"])
+        name = release_of(field["Codename"] == "" && field["Suite"] !~ /stable/ ? field["Suite"] "" : field["Codename"] "")
         wanted = codename "-security"
         is_pocket = origin == base && (field["Suite"] " " $4) ~ /-security( |$)/
         if (is_pocket || field["Label"] ~ /^(Debian|Devuan)-Security$/ || origin == "freexian") {
@@ -306,7 +306,7 @@ source_functions='
         }
         if (is_main) has_security = 1
         is_secured[last_part($5)] = 1
-        for (i = split(field["Components"], offered, " "); i > 0 && $5 != ""; i--) secures[last_part(offered[i])] = source_in_file()
+        for (i = split(field["Components"], offered, " "); i > 0 && $5 != ""; i--) secures[last_part(offered[i] "")] = source_in_file()
     }
     # Debian writes "updates/main" there.
     function last_part(path) { sub(/.*\//, "", path); return path }
@@ -327,7 +327,7 @@ source_functions='
         else if ($3 !~ /\.proxmox\.com\// && match($3, /\/debian\/(pve|pbs|pmg|pdm)\/?$/)) product = substr($3, RSTART + 8, 3)
         else if (("ceph" in runs) && ("pve" in runs) && is_of_ceph()) product = "ceph"
         else return
-        name = release_of(field["Codename"] == "" ? $4 : field["Codename"])
+        name = release_of(field["Codename"] == "" ? $4 : field["Codename"] "")
         if (source in refused) is_refused[product] = 1
         else if (!is_listed && !has_list()) return
         else if (codename != "" && name != codename && ((name in rank) || field["Origin"] == "Proxmox")) other_release[product] = source
@@ -381,7 +381,7 @@ source_functions='
         # Testing and unstable have no number. A derivative is judged where it says what it is made of.
         if (os["ID"] ~ /^(debian|ubuntu|devuan|raspbian)$/) {
             base = os["ID"] == "raspbian" ? "debian" : os["ID"]
-            installed_number = number(os["VERSION_ID"])
+            installed_number = number(os["VERSION_ID"] "")
             if (installed_number) codename = os["VERSION_CODENAME"]
         } else if (os["UBUNTU_CODENAME"] != "") {
             base = "ubuntu"; codename = os["UBUNTU_CODENAME"]
@@ -419,7 +419,7 @@ source_functions='
         next
     }
     {
-        lists_directory = below(below(directory["Dir "], directory["Dir::State "]), directory["Dir::State::lists "])
+        lists_directory = below(below(directory["Dir "] "", directory["Dir::State "] ""), directory["Dir::State::lists "] "")
         if (sub(/^.*\/no-lists\//, "", $1)) $1 = lists_directory "/" $1
         if ($5 ~ /^\$/) $5 = "" # a flat repository has neither component nor architecture
         if (!lists && has_list()) { lists = 1; print "lists" }

@@ -22,6 +22,8 @@
 #   marks    lines that say that something failed
 #   causes   lines of a code, a blank and a pattern; the first pattern that fits any line names the cause. common_causes come before them
 # What a person can do about a cause is in "cure".
+#
+# In awk, pass a copy of an array element to a function, as in f(list[key] ""): gawk 5.3.2 corrupts an unset element and later crashes.
 
 # Sets up what every run needs: argument 1 is the family, 2 the words for its database, the rest the script's own.
 begin() {
@@ -661,7 +663,7 @@ warn_of_idle_exclusions() {
     LC_ALL=C awk -F '\t' '
         function regex(glob) { gsub(/[.]/, "[.]", glob); gsub(/[+]/, "[+]", glob); gsub(/[*]/, ".*", glob); return "^" glob "$" }
         FILENAME == ARGV[1] { text[++count] = $0; next }
-        { for (i = 1; i <= count; i++) if ($1 ~ regex(text[i])) used[i] = 1 }
+        { for (i = 1; i <= count; i++) if ($1 ~ regex(text[i] "")) used[i] = 1 }
         END { for (i = 1; i <= count; i++) if (!used[i]) print text[i] " is held or skipped, but matches no installed package." }' "$work/patterns" "$work/before" >>"$work/warnings"
 }
 
@@ -694,7 +696,7 @@ finish() {
                 (name in cves ? ",\"cves\":[" cves[name] "]" : "") "}"
         }
         function add(list, name) { return list (list == "" ? "" : ",") quote(name) }
-        FILENAME ~ /\/cves$/ { if (!named[$0]++ && ++holes[$1] <= 50 && ++all <= 5000) cves[$1] = add(cves[$1], $2); next }
+        FILENAME ~ /\/cves$/ { if (!named[$0]++ && ++holes[$1] <= 50 && ++all <= 5000) cves[$1] = add(cves[$1] "", $2); next }
         FILENAME ~ /\/plan$/ {
             planned[++plans] = $1; from[$1] = $2; to[$1] = $3; security[$1] = $4; origin[$1] = $5
             if (listing == "dry-run") package($1, $2, $3, $4, $5)
@@ -723,21 +725,21 @@ finish() {
         FILENAME ~ /\/before$/ { before[$1] = present($4) ? $3 : ""; if (present($4)) had[$1, $3] = 1; next }
         {
             state[$1] = $4; now[$1] = $3
-            if ($4 == "installed" && !(($1, $3) in had)) package($1, before[$1], $3, security[$1], origin[$1])
+            if ($4 == "installed" && !(($1, $3) in had)) package($1, before[$1] "", $3, security[$1] "", origin[$1] "")
             if ($4 != "installed" && present($4) && !($1 in to)) { failed = add(failed, $1); failures++ }
         }
         END {
             for (i = 1; i <= plans && listing == "apply"; i++) {
                 name = planned[i]
-                if (name in leaves && !present(state[name])) continue # upgraded, and then of no use to anybody
+                if (name in leaves && !present(state[name] "")) continue # upgraded, and then of no use to anybody
                 if (state[name] != "installed" || now[name] == from[name]) { failed = add(failed, name); failures++ }
             }
-            for (name in before) if (before[name] != "" && !present(state[name])) removed = add(removed, name)
+            for (name in before) if (before[name] != "" && !present(state[name] "")) removed = add(removed, name)
             printf "{\"family\":%s,\"mode\":%s,\"packages\":[%s],\"kept_back\":[%s],\"held\":[%s],\"removed\":[%s],\"failed\":[%s]", \
                 quote(family), quote(mode), packages, kept, held, removed, failed
             printf ",\"reboot_required\":%s,\"services_to_restart\":%s,\"warnings\":[%s]", reboot, services, warnings
             if (gaps != "") printf ",\"gaps\":[%s]", gaps
-            for (key in said) facts = facts (facts == "" ? "" : ",") quote(key) ":" quote(said[key])
+            for (key in said) facts = facts (facts == "" ? "" : ",") quote(key) ":" quote(said[key] "")
             if (facts != "") printf ",\"system\":{%s}", facts
             if (kept_fixes != "") printf ",\"kept_back_security\":[%s]", kept_fixes
             if (left_open != "") printf ",\"security_left_open\":[%s]", left_open

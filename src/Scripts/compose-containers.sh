@@ -134,7 +134,7 @@ has_said() { printf '%s\n' "$said" | grep -qixE -e "$1"; }
 # Functions for awk. owner() says who else updates the container that was read last, if anybody may.
 owner_functions='
     function is_on(value) { return tolower(value) ~ /^(1|t|true)$/ }
-    function is_off(key) { return label[key] != "" && !is_on(label[key]) }
+    function is_off(key) { return label[key] != "" && !is_on(label[key] "") }
     function owner() {
         if ("com.docker.swarm.service.name" in label) return "Swarm"
         if ("io.kubernetes.pod.name" in label) return "Kubernetes"
@@ -144,8 +144,8 @@ owner_functions='
             return "Nextcloud AIO"
         }
         enable = "com.centurylinklabs.watchtower.enable"
-        is_watched = (("Watchtower" in updaters) && !is_off(enable)) || (("Watchtower-by-label" in updaters) && is_on(label[enable]))
-        if (is_watched && !is_on(label["com.centurylinklabs.watchtower.monitor-only"])) return "Watchtower"
+        is_watched = (("Watchtower" in updaters) && !is_off(enable)) || (("Watchtower-by-label" in updaters) && is_on(label[enable] ""))
+        if (is_watched && !is_on(label["com.centurylinklabs.watchtower.monitor-only"] "")) return "Watchtower"
         if (("WUD" in updaters) && !is_off("wud.watch")) return "WUD"
         return ""
     }

@@ -259,7 +259,7 @@ read_rendered() {
         /^    (network_mode|pid|ipc): .?service:/ { $0 = "    " key ": container:" first[named(substr(value_of($0), 9))] }
         key == "volumes_from" && /^      - / {
             split(plain($0), part, ":")
-            $0 = "      - \"" (part[1] == "container" ? part[2] : first[named(part[1])]) "\""
+            $0 = "      - \"" (part[1] == "container" ? part[2] : first[named(part[1] "")]) "\""
         }
         key == "depends_on" && /^      [^ ]/ { other = key_of($0); fact(entry, "needs", named(other)) }
         key == "depends_on" && /^        condition: service_healthy/ { fact(entry, "awaits", named(other)) }
@@ -272,10 +272,10 @@ read_rendered() {
         { print }
         END {
             for (entry in entries) if ((entry, "build") in has && !((entry, "image") in has)) fact(entry, "built", "")
-            for (entry in entries) fact(entry, "image", image_of[entry])
+            for (entry in entries) fact(entry, "image", image_of[entry] "")
             for (pair in used) {
                 split(pair, part, SUBSEP)
-                if (real[part[2]] ~ /^[A-Za-z0-9._-]+$/) fact(part[1], "uses", substr(part[2], 1, index(part[2], "=")) real[part[2]])
+                if (real[part[2]] ~ /^[A-Za-z0-9._-]+$/) fact(part[1] "", "uses", substr(part[2], 1, index(part[2], "=")) real[part[2]])
             }
         }' "$work/containers" "$work/rendered" >"$work/resolved"
     need_room

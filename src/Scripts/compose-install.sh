@@ -134,7 +134,7 @@ order_services() {
     awk -F '\t' -v OFS='\t' '
         function visit(name,   i) {
             if (visited[name]++) return
-            for (i = 1; i <= edges; i++) if (from[i] == name) visit(to[i])
+            for (i = 1; i <= edges; i++) if (from[i] == name) visit(to[i] "")
             if (name in role) print name, role[name]
         }
         function edge(how) { from[++edges] = $1; to[edges] = $NF; kind[edges] = how }
@@ -152,7 +152,7 @@ order_services() {
                 if (kind[i] != "restarts-with" || !(to[i] in role) || role[to[i]] ~ /^(restart|rerun)$/) continue
                 if (from[i] in runs && !(from[i] in role) && !(from[i] in is_alone)) role[from[i]] = "restart"
             }
-            for (i = 1; i <= count; i++) visit(names[i])
+            for (i = 1; i <= count; i++) visit(names[i] "")
         }' "$work/plan" "$work/jobs" "$work/shares" "$work/facts" "$work/alone" "$work/services" >"$work/order"
 }
 

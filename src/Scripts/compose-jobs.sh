@@ -14,8 +14,8 @@ add_jobs() {
                 its_need = (name, to[i]) in is_optional ? "optional" : need
                 if (seen[waiter, to[i], its_need]++) continue
                 print waiter, to[i], its_need
-                visit(waiter, to[i], its_need)
-                visit(to[i], to[i], "required")
+                visit(waiter, to[i] "", its_need)
+                visit(to[i] "", to[i] "", "required")
             }
         }
         FILENAME ~ /\/chosen$/ { chosen["compose:" ENVIRON["project"] "/" $0] = 1; next }
@@ -140,8 +140,8 @@ keep_jobs_with_services() {
             do {
                 has_changed = 0
                 for (i = 1; i <= edges; i++) {
-                    if (waiter[i] in goes && job[i] in stays) leave(waiter[i], "It waits for the job " job[i] ", which " stays[job[i]])
-                    if (job[i] in goes && waiter[i] in stays) leave(job[i], "It is a job for " waiter[i] ", which " stays[waiter[i]])
+                    if (waiter[i] in goes && job[i] in stays) leave(waiter[i] "", "It waits for the job " job[i] ", which " stays[job[i]])
+                    if (job[i] in goes && waiter[i] in stays) leave(job[i] "", "It is a job for " waiter[i] ", which " stays[waiter[i]])
                 }
             } while (has_changed)
             for (i = 1; i <= count; i++) {

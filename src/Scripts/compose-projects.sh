@@ -114,7 +114,7 @@ list_projects() {
         END {
             printf ",\"projects\":["
             for (i = 1; i <= count; i++) {
-                printf "%s{\"name\":%s,\"items\":[%s]%s}", (i > 1 ? "," : ""), quote(names[i]), items[names[i]], share[names[i]]
+                printf "%s{\"name\":%s,\"items\":[%s]%s}", (i > 1 ? "," : ""), quote(names[i] ""), items[names[i]], share[names[i]]
             }
             printf "]"
         }' "$work/outside" "$work/plan")

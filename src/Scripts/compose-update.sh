@@ -195,7 +195,7 @@ find_tag_line() {
             repository = tag = ENVIRON["reference"]; sub(/:[^:]*$/, "", repository); sub(/.*:/, "", tag)
             given = count = split(ENVIRON["files"], queue, ",")
             found = "\t" queue[1]
-            for (i = 1; i <= count; i++) search(queue[i], i <= given)
+            for (i = 1; i <= count; i++) search(queue[i] "", i <= given)
             count = split(ENVIRON["variable_files"], queue, ",")
             for (i = 1; i <= count; i++) for (number = 1; (getline text < queue[i]) > 0; number++) {
                 sub(/^[ \t]*(export +)?/, "", text); gsub(/["\047\r]/, "", text); sub(/[ \t]+(#.*)?$/, "", text)

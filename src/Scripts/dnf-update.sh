@@ -277,11 +277,11 @@ offered_versions() { (planned_manager -q --cacheonly "$everything" repoquery --q
 is_up_to_date() {
     awk -F '\t' "$version_functions"'
         FILENAME ~ /\/sorted$/ {
-            if (!(($1, $2) in highest) || compare($3, highest[$1, $2]) > 0) highest[$1, $2] = $3
+            if (!(($1, $2) in highest) || compare($3, highest[$1, $2] "") > 0) highest[$1, $2] = $3
             kinds[$2] = 1
             next
         }
-        { for (kind in kinds) if ((($1, kind) in highest) && compare($2, highest[$1, kind]) > 0) exit 1 }' \
+        { for (kind in kinds) if ((($1, kind) in highest) && compare($2, highest[$1, kind] "") > 0) exit 1 }' \
         "$work/sorted" "$work/all" "$work/fixes"
 }
 

@@ -42,12 +42,12 @@ read_version_files() {
         function plain(text) { text = tolower(text); sub(/^alpine-/, "", text); gsub(/[^a-z0-9]/, "", text); return text }
         function is_similar(stem,   word, words, i) {
             words = split(stem, word, /[-_. ]/)
-            for (i = 1; i <= words; i++) if (plain(word[i]) == own) return 1
+            for (i = 1; i <= words; i++) if (plain(word[i] "") == own) return 1
             stem = plain(stem)
             return index(stem, own) == 1 || index(own, stem) == 1 || substr(own, length(own) - length(stem) + 1) == stem
         }
         BEGIN {
-            own = plain(ENVIRON["name"])
+            own = plain(ENVIRON["name"] "")
             # The packages stand in for an application that is one of them.
             if (ENVIRON["way"] == "packages") { count = 1; part[1] = place[1] = newest[1] = of_file["packages"] = "packages" }
             while ((getline line <ENVIRON["facts"]) > 0) {
@@ -55,7 +55,7 @@ read_version_files() {
                 part[++count] = field[2]; place[count] = field[3]; newest[count] = field[4]; is_named[field[3]] = 1
             }
             while ((getline line <ENVIRON["found"]) > 0) {
-                split(line, field, "\t"); version = version_of(field[2])
+                split(line, field, "\t"); version = version_of(field[2] "")
                 if (version != "") { print field[1], version, version; of_file[field[1]] = version }
             }
         }
@@ -83,7 +83,7 @@ read_version_files() {
             else if (similar_files == 1) main = similar
             else main = "/root/." tolower(ENVIRON["name"])
             installed = of_file[main]
-            if (installed == "" && main !~ /:/ && (plain(part[1]) in old_of)) installed = of_file[old_of[plain(part[1])]]
+            if (installed == "" && main !~ /:/ && (plain(part[1] "") in old_of)) installed = of_file[old_of[plain(part[1] "")]]
             if (installed == "" && main !~ /:/ && old_files == 1) installed = of_file[old]
             print (count ? part[1] : ENVIRON["name"]), installed, newest[1], main >ENVIRON["parts"]
             for (i = 2; i <= count; i++) print part[i], of_file[place[i]], newest[i], place[i] >ENVIRON["parts"]

@@ -231,9 +231,9 @@ note_newer_tags() {
         $5 in answer && ($2 == "current" || $2 == "newer") {
             split(answer[$5], said, "\t")
             if (said[2] != "" && $2 == "current") { $2 = said[2]; $7 = said[3] ($7 == "" ? "" : " ") $7 }
-            if (said[2] != "" && $2 == "newer") $8 = member("why_no_tags", said[3])
+            if (said[2] != "" && $2 == "newer") $8 = member("why_no_tags", said[3] "")
             if (said[4] != "") {
-                $8 = ",\"newer_tag\":{\"tag\":" quote(said[4]) member("in_same_line", said[5]) place[$1] \
+                $8 = ",\"newer_tag\":{\"tag\":" quote(said[4] "") member("in_same_line", said[5] "") place[$1] \
                     (said[6] == "" ? "" : ",\"optional\":true") "}"
             }
         }

@@ -675,9 +675,9 @@ registry_places() {
             rest = best == "" ? "" : substr(whole, matched(best) + 1)
             for (i = 0; i < mirrors[best] && said[best, "MirrorByDigestOnly"] != "true"; i++) {
                 if (said[best, i, "PullFromMirror"] == "digest-only") continue
-                place("mirror", said[best, i, "Location"] rest, said[best, i, "Insecure"])
+                place("mirror", said[best, i, "Location"] rest, said[best, i, "Insecure"] "")
             }
-            place("registry", said[best, "Location"] == "" ? whole : said[best, "Location"] rest, said[best, "Insecure"])
+            place("registry", said[best, "Location"] == "" ? whole : said[best, "Location"] rest, said[best, "Insecure"] "")
         }' "$reg_work/engine"
 }
 
@@ -704,7 +704,7 @@ registry_is_insecure() {
                 for (i = 1; i <= count; i++) {
                     size = 1
                     for (bits = substr(network[i], index(network[i], "/") + 1) + 0; bits < 32; bits++) size *= 2
-                    if (int(number($1) / size) == int(number(network[i]) / size)) found = 1
+                    if (int(number($1) / size) == int(number(network[i] "") / size)) found = 1
                 }
             }
             END { exit !found }'
@@ -841,7 +841,7 @@ registry_read_headers() {
         END {
             type = tolower(said["content-type"]); sub(/[,; ].*/, "", type)
             print status; print type; print said["docker-content-digest"]; print said["location"]; print said["www-authenticate"]
-            print count(said["ratelimit-limit"]); print count(said["ratelimit-remaining"]); print substr(next_page, 1, 4096)
+            print count(said["ratelimit-limit"] ""); print count(said["ratelimit-remaining"] ""); print substr(next_page, 1, 4096)
         }' "$reg_work/headers" >"$reg_work/said"
     # shellcheck disable=SC2034 # image-tags.sh reads reg_link
     {
@@ -875,7 +875,7 @@ registry_json() {
             pieces = split($0, piece, "\"")
             for (i = 1; i <= pieces && depth < 32; i++) {
                 if (i % 2 == 0) {
-                    if (wants_key) { key[depth] = plain(piece[i]); wants_key = 0 } else put(plain(piece[i]))
+                    if (wants_key) { key[depth] = plain(piece[i] ""); wants_key = 0 } else put(plain(piece[i] ""))
                     continue
                 }
                 size = length(piece[i])

@@ -175,9 +175,9 @@ release_document='
         if (key ~ /^(ID|VERSION_ID|PRETTY_NAME|SUPPORT_END)$/) said[tolower(key)] = substr(value, 1, 200)
     }
     END {
-        for (i = 1; i <= count["true"] && ++listed <= 50; i++) obstacles = add(obstacles, obstacle["true", i])
-        for (i = 1; i <= count["false"] && ++listed <= 50; i++) obstacles = add(obstacles, obstacle["false", i])
-        for (key in said) facts = add(facts, quote(key) ":" quote(said[key]))
+        for (i = 1; i <= count["true"] && ++listed <= 50; i++) obstacles = add(obstacles, obstacle["true", i] "")
+        for (i = 1; i <= count["false"] && ++listed <= 50; i++) obstacles = add(obstacles, obstacle["false", i] "")
+        for (key in said) facts = add(facts, quote(key) ":" quote(said[key] ""))
         printf "{\"family\":\"release\",\"mode\":%s,\"packages\":[%s],\"kept_back\":[],\"held\":[%s],\"removed\":[%s],\"failed\":[%s]", \
             quote(mode), (outcome == "planned" ? change(item, from, to, ",\"security\":false") : ""), held, removed, \
             (outcome == "failed" ? quote(item) : "")

@@ -141,7 +141,7 @@ suite_functions='
 source_rewriter='
     function debians_codename(addresses, suite,   address, i) {
         for (i = split(addresses, address, /[ \t\r]+/); i > 0; i--) {
-            if (key_of(address[i], suite) in codename_of) return codename_of[key_of(address[i], suite)]
+            if (key_of(address[i] "", suite) in codename_of) return codename_of[key_of(address[i] "", suite)]
         }
         return ""
     }
@@ -190,9 +190,9 @@ source_rewriter='
         for (i = 1; i <= count; i++) {
             result[i] = line[i]
             if (!is_enabled || field[i] != "suites") continue
-            result[i] = label[i] moved_words(value["uris"], substr(line[i], length(label[i]) + 1))
+            result[i] = label[i] moved_words(value["uris"] "", substr(line[i], length(label[i]) + 1))
         }
-        for (i = 1; i <= count; i++) put(line[i], field[i] == "components" ? with_firmware(line[i], value["components"]) : result[i])
+        for (i = 1; i <= count; i++) put(line[i] "", field[i] == "components" ? with_firmware(line[i] "", value["components"] "") : result[i] "")
         count = 0
     }
     function setting(text,   head, name) {
@@ -203,7 +203,7 @@ source_rewriter='
     }
     function put(before, after) { print after; if (after != before) is_changed = 1 }
 
-    FILENAME == ARGV[1] { split($0, known, "\t"); if (known[5] == "debian") codename_of[key_of(known[1], known[2])] = known[6]; next }
+    FILENAME == ARGV[1] { split($0, known, "\t"); if (known[5] == "debian") codename_of[key_of(known[1] "", known[2] "")] = known[6]; next }
     kind == "lines" { put($0, one_line($0)) }
     kind == "stanzas" && /^\r?$/ { end_stanza(); print; next }
     kind == "stanzas" { line[++count] = $0 }

@@ -176,10 +176,10 @@ judge_updates() {
         function bare(name) { return name in plain ? plain[name] : name }
         function security(name, repository) { return name in fix ? 1 : repository in advising ? 0 : "?" }
         function hold(name, reason) {
-            if (name in installed) print name, reason, security(name, origin[name]), installed[name], offered[name] > (work "/held")
+            if (name in installed) print name, reason, security(name, origin[name] ""), installed[name], offered[name] > (work "/held")
             else print name, reason > (work "/held")
         }
-        function is_untested(name) { return (name in tested) && (name in fix) && compare(fix[name], tested[name]) > 0 }
+        function is_untested(name) { return (name in tested) && (name in fix) && compare(fix[name] "", tested[name] "") > 0 }
         function leave_open(name) { print name > (work (security_only ? "/left-open" : "/open")) }
         BEGIN {
             printf "" > (work "/marked")
@@ -188,12 +188,12 @@ judge_updates() {
         FILENAME ~ /\/before$/ {
             name = $1
             if (substr(name, length(name) - length($2)) == "." $2) name = plain[$1] = substr(name, 1, length(name) - length($2) - 1)
-            if (!(name in installed) || compare($3, installed[name]) > 0) installed[name] = $3
+            if (!(name in installed) || compare($3, installed[name] "") > 0) installed[name] = $3
             next
         }
         FILENAME ~ /\/advising$/ { advising[$1] = 1; next }
         FILENAME ~ /\/fixes$/ {
-            if (($1 in installed) && compare($2, $1 in fix ? fix[$1] : installed[$1]) > 0) fix[$1] = $2
+            if (($1 in installed) && compare($2, $1 in fix ? fix[$1] "" : installed[$1] "") > 0) fix[$1] = $2
             next
         }
         FILENAME ~ /\/allowed$/ { allowed[$1] = 1; next }
@@ -202,7 +202,7 @@ judge_updates() {
         FILENAME ~ /\/plan$/ {
             name = bare($1)
             print $1, $2, $3, security(name, $5), $5 > (work "/marked")
-            if (!settled[name]++ && (name in fix) && compare(fix[name], $3) > 0 && !is_untested(name)) leave_open(name)
+            if (!settled[name]++ && (name in fix) && compare(fix[name] "", $3) > 0 && !is_untested(name)) leave_open(name)
             next
         }
         settled[$1]++ { next }
@@ -278,7 +278,7 @@ rpm_list() {
         running=$(uname -r)
         old_kernel=$(awk -F '\t' -v running="$running" "$version_functions"'
             { name[NR] = $1; version[NR] = $2; if ($3 == running) runs = NR }
-            END { for (i in name) if (runs && name[i] == name[runs] && compare(version[i], version[runs]) > 0) is_old = 1 }
+            END { for (i in name) if (runs && name[i] == name[runs] && compare(version[i] "", version[runs] "") > 0) is_old = 1 }
             END { if (is_old) print "old-kernel" }' "$work/kernels")
     fi
     advised=
@@ -306,7 +306,7 @@ print_kernel_offers() {
 # shellcheck disable=SC2016 # awk's own text
 rpm_list='
     function maker_of(vendor) { vendor = tolower(vendor); sub(/[ ,].*/, "", vendor); return vendor == "opensuse" ? "suse" : vendor }
-    function is_open(name, version) { return (name in known_as) && compare(version, name in runs ? runs[name] : highest[name]) > 0 }
+    function is_open(name, version) { return (name in known_as) && compare(version, name in runs ? runs[name] "" : highest[name] "") > 0 }
     FILENAME ~ /\/kernels$/ { kernel[$1, $2] = $3; if ($3 == running) running_version = $2; next }
     FILENAME ~ /\/architectures$/ { several[$1] = 1; next }
     FILENAME ~ /\/held$/ { if ($2 == "held-before") held[$1] = 1; next }
@@ -314,7 +314,7 @@ rpm_list='
         if ($1 == "gpg-pubkey") next
         name = $1 in several ? $1 "." $2 : $1
         if (!listed[name]++) known_as[$1] = known_as[$1] " " name
-        if (!($1 in highest) || compare($3, highest[$1]) > 0) highest[$1] = $3
+        if (!($1 in highest) || compare($3, highest[$1] "") > 0) highest[$1] = $3
         if ($1 ~ /^kernel/ && $3 == running_version) runs[$1] = $3
         if ($1 == "glibc" || $1 ~ release_packages) own[maker_of($8)] = 1
         source = $7; source_version = ""
@@ -335,7 +335,7 @@ rpm_list='
         for (i = split(known_as[$1], names, " "); i > 0; i--) print "f", names[i], $2, $3, $4
         next
     }
-    !named && is_open($1, $2) && compare($2, highest[$1]) > 0 { advised = "" }
+    !named && is_open($1, $2) && compare($2, highest[$1] "") > 0 { advised = "" }
     END {
         if (advised) print "a"
         for (i = 1; i <= count; i++) print front[i], (maker[i] in own ? "d" : "o"), back[i]
@@ -348,7 +348,7 @@ rpm_list='
 version_functions='
     function compare(a, b,   first, second, i, order) {
         take_apart(a, first); take_apart(b, second)
-        for (i = 1; i <= 3 && !order; i++) if (first[i] != "" && second[i] != "") order = compare_part(first[i], second[i])
+        for (i = 1; i <= 3 && !order; i++) if (first[i] != "" && second[i] != "") order = compare_part(first[i] "", second[i] "")
         return order + 0
     }
     function take_apart(text, part) {

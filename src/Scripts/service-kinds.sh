@@ -93,7 +93,7 @@ list_lasting_units() {
             if (unit in is_lasting) return 1
             if (seen[unit]++) return 0
             many = split(starters[unit], others, " ")
-            for (i = 1; i <= many; i++) if (lasts(others[i])) return 1
+            for (i = 1; i <= many; i++) if (lasts(others[i] "")) return 1
             return 0
         }
         BEGIN { is_lasting["multi-user.target"] = is_lasting["graphical.target"] = 1 }
@@ -111,7 +111,7 @@ list_lasting_units() {
         END {
             for (at = 1; at <= count; at++) {
                 split("", seen)
-                if (lasts(units[at]) && sub(/[.]service$/, "", units[at])) print units[at]
+                if (lasts(units[at] "") && sub(/[.]service$/, "", units[at])) print units[at]
             }
         }'
 }
@@ -243,7 +243,7 @@ find_locked_key() {
                 sub(/#.*/, "", line)
                 many = tolower(line) ~ /key|cert|crt/ ? split(line, words, "[^A-Za-z0-9._@+/-]+") : 0
                 for (i = 1; i <= many; i++) {
-                    if (words[i] ~ /^\/[^\/]/) print words[i]; else is_named[name_of(words[i])] = 1
+                    if (words[i] ~ /^\/[^\/]/) print words[i]; else is_named[name_of(words[i] "")] = 1
                 }
             }
             close($0)

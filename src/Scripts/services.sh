@@ -267,7 +267,7 @@ order_wishes() {
         function visit(unit, earlier, many, i) {
             if (seen[unit]++) return
             many = split(after[unit], earlier, " ")
-            for (i = 1; i <= many; i++) visit(earlier[i])
+            for (i = 1; i <= many; i++) visit(earlier[i] "")
             if (unit in wish) print substr(unit, 1, length(unit) - 8) "\t" wish[unit]
         }
         FILENAME == ARGV[1] {
@@ -279,7 +279,7 @@ order_wishes() {
         }
         ($1 ".service") in wish { wish[$1 ".service"] = "both"; next }
         { units[++count] = $1 ".service"; wish[$1 ".service"] = $2 }
-        END { visit("systemd.service"); for (at = 1; at <= count; at++) visit(units[at]) }' "$notes.order" -
+        END { visit("systemd.service"); for (at = 1; at <= count; at++) visit(units[at] "") }' "$notes.order" -
 }
 
 restart_old_services() {

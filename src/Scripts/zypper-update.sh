@@ -304,7 +304,7 @@ keep_to_wanted() {
     if [ -n "$security_only" ]; then
         LC_ALL=C awk -F '\t' "$version_functions"'
             FILENAME ~ /\/summary$/ { from[$2] = $3; next }
-            from[$1] != "" && compare($2, from[$1]) > 0' "$work/summary" "$work/fixes" >"$work/fixable"
+            from[$1] != "" && compare($2, from[$1] "") > 0' "$work/summary" "$work/fixes" >"$work/fixable"
         keep_needed_to "$work/fixable"
     fi
     if [ -s "$work/needed" ]; then

@@ -14,7 +14,7 @@ internal sealed class ImageMachine : IDisposable
 
     private static readonly string[] Tools =
     [
-        "awk", "base64", "cat", "cut", "date", "df", "grep", "id", "mkdir", "mktemp", "mv", "paste", "rm", "sed", "sha256sum", "tail",
+        "base64", "cat", "cut", "date", "df", "grep", "id", "mkdir", "mktemp", "mv", "paste", "rm", "sed", "sha256sum", "tail",
         "timeout", "tr", "wc",
     ];
 
@@ -30,6 +30,9 @@ internal sealed class ImageMachine : IDisposable
             File.CreateSymbolicLink($"{root}/bin/{tool}", $"/usr/bin/{tool}");
         }
 
+        // A run of the tests may have put another awk first in its PATH.
+        var awk = Environment.GetEnvironmentVariable("PATH")!.Split(':').Select(directory => $"{directory}/awk").First(File.Exists);
+        Program("awk", $"exec '{awk}' \"$@\"");
         Program("docker", Answers);
         Program("podman", Answers);
         Built(daysAgo: 1);

@@ -69,7 +69,20 @@ internal sealed class DebianMachine : IAsyncDisposable
             + $"Date: Thu, 01 Jan 1970 00:00:00 UTC\nSHA256:\n {Sha256([])} 0 Packages\n");
         machine.Write("/etc/apt/apt.conf.d/90tests", "Acquire::Languages \"none\";\n");
         await machine.Publish();
+        if (ChosenAwk.Name is { } awk)
+        {
+            await machine.InstallAwk(awk);
+        }
+
         return machine;
+    }
+
+    /// <summary>Makes <c>gawk</c>, <c>mawk</c> or <c>busybox</c> the machine's awk.</summary>
+    public async Task InstallAwk(string name)
+    {
+        await using var running = Enter(await ChosenAwk.Pack(name), ["sh", "-c", ChosenAwk.InstallCommand]);
+        var result = await running.End();
+        Assert.True(result.ExitCode is 0, result.Errors);
     }
 
     /// <summary>A file of it, as seen from outside.</summary>

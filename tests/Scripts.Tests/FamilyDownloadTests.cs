@@ -126,21 +126,13 @@ public sealed class FamilyDownloadTests(FamilyLab lab)
     public async Task What_a_killed_download_has_left_in_the_cache_of_dnf_is_removed_by_the_next_check()
     {
         var container = await Container("dnf");
-        await container.Run("""
-            cat >/usr/local/bin/dnf <<'END'
-            #!/bin/sh
-            case $* in *--downloadonly*) ;; *) exec /usr/bin/dnf "$@" ;; esac
-            /usr/bin/dnf "$@"
-            kill -KILL $(cat /root/patch.pid)
-            END
-            chmod +x /usr/local/bin/dnf
-            """);
+        await container.Intercept("*--downloadonly*", """dnf.real "$@"; kill -KILL $(cat /root/patch.pid); exit""");
         await using (var download = container.StartPatchAfter($"{ForWindow}; echo $$ >/root/patch.pid", "--dry-run"))
         {
             Assert.NotEqual(0, (await download.End()).ExitCode);
         }
 
-        await container.Run($"find /var/cache/dnf {Packages} | grep .");
+        await container.Run($"find /var/cache/*dnf* {Packages} | grep .");
 
         (await container.Patch("--dry-run")).Succeeded();
 

@@ -82,12 +82,12 @@ public sealed class FamilyFixTests(FamilyLab lab)
 
     [Long]
     [Theory]
-    [InlineData("dnf", "*updateinfo*")]
+    [InlineData("dnf", "*updateinfo* | *advisory*")]
     [InlineData("zypper", "*list-patches*")]
     public async Task Advisories_that_cannot_be_read_make_every_update_unknown(string family, string call)
     {
         var container = await lab.Container(family);
-        await container.Run(Intercept(family, call, "echo Error: no >&2; exit 1"));
+        await container.Intercept(call, "echo Error: no >&2; exit 1");
 
         var found = (await container.Patch("--dry-run")).Succeeded();
 
@@ -250,7 +250,7 @@ public sealed class FamilyFixTests(FamilyLab lab)
     [Theory]
     [InlineData("dnf", "*makecache*")]
     [InlineData("dnf", "*--disableplugin*check-update*")]
-    [InlineData("dnf", "*updateinfo*")]
+    [InlineData("dnf", "*updateinfo* | *advisory*")]
     [InlineData("dnf", "*--downloadonly*")]
     [InlineData("zypper", "*refresh")]
     [InlineData("zypper", "*list-patches*")]
@@ -260,7 +260,7 @@ public sealed class FamilyFixTests(FamilyLab lab)
     public async Task A_package_manager_that_is_killed_is_said_to_be(string family, string call)
     {
         var container = await lab.Container(family);
-        await container.Run(Intercept(family, call, "kill -KILL $$"));
+        await container.Intercept(call, "kill -KILL $$");
 
         Assert.Contains("too little memory", (await container.Patch()).Failed("killed").Error!.Message, StringComparison.Ordinal);
     }
@@ -305,16 +305,6 @@ public sealed class FamilyFixTests(FamilyLab lab)
 
     private static string Hold(string family, string name) =>
         family is "dnf" ? $"echo excludepkgs={name} >>/etc/dnf/dnf.conf" : $"zypper addlock {name}";
-
-    private static string Intercept(string family, string call, string instead) => $"""
-        manager=$(command -v {family}); mv $manager $manager.real
-        cat >$manager <<'END'
-        #!/bin/sh
-        case $* in {call}) {instead} ;; esac
-        exec {family}.real "$@"
-        END
-        chmod 755 $manager
-        """;
 
     private async Task<FamilyContainer> Prepared(string family, string commands)
     {

@@ -12,6 +12,9 @@ public sealed class FamilyLab : IAsyncLifetime
     private static readonly string Lab = BuiltProgram.Of("Lab");
     private readonly Dictionary<(string Family, bool IsMachine), string> directories = [];
 
+    /// <summary>True when <c>NANNY_TEST_DNF=5</c> makes all tests of dnf use dnf 5 instead of dnf 4.</summary>
+    internal static bool UsesDnf5 { get; } = Environment.GetEnvironmentVariable("NANNY_TEST_DNF") is "5";
+
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     /// <summary>A container of a family, as new: all four packages are pending. Skips where there can be none, which is a failure in CI.</summary>
@@ -39,6 +42,7 @@ public sealed class FamilyLab : IAsyncLifetime
             {
                 "compose" => "docker",
                 "podman" => "podman",
+                "dnf" when UsesDnf5 => "family=dnf5",
                 _ => $"family={family}",
             };
             var guest = $"guest {Vmid} lxc pve1 on {family} {kind}{(isMachine ? " privileged" : "")}";
@@ -47,7 +51,13 @@ public sealed class FamilyLab : IAsyncLifetime
             File.Delete(plan);
         }
 
-        return new(family, $"{directory}/hosts/pve1/usr/sbin/pct", Vmid);
+        var container = new FamilyContainer(family is "dnf5" ? "dnf" : family, $"{directory}/hosts/pve1/usr/sbin/pct", Vmid);
+        if (ChosenAwk.Name is { } awk)
+        {
+            await container.InstallAwk(awk);
+        }
+
+        return container;
     }
 
     public async ValueTask DisposeAsync()
@@ -98,6 +108,41 @@ internal sealed class FamilyContainer(string family, string pct, int vmid)
 
     /// <summary>Runs a command in it; gives what it wrote.</summary>
     public Task<string> Run(string command) => Command.Succeed(pct, ["exec", $"{vmid}", "--", .. Clean, "sh", "-c", command]);
+
+    /// <summary>Makes <c>gawk</c>, <c>mawk</c> or <c>busybox</c> the container's awk.</summary>
+    public async Task InstallAwk(string name)
+    {
+        string[] arguments = ["exec", $"{vmid}", "--", .. Clean, "sh", "-c", ChosenAwk.InstallCommand];
+        var result = await Command.Run(pct, arguments, await ChosenAwk.Pack(name));
+        Assert.True(result.ExitCode is 0, result.Errors);
+    }
+
+    /// <summary>Runs shell commands before each call of the package manager whose arguments match a <c>case</c> pattern.</summary>
+    public Task Intercept(string pattern, string commands) => Run($"""
+        manager=$(command -v dnf5 || command -v {family}); mv $manager /usr/bin/{family}.real
+        cat >$manager <<'END'
+        #!/bin/sh
+        case $* in {pattern}) {commands} ;; esac
+        exec {family}.real "$@"
+        END
+        chmod 755 $manager
+        """);
+
+    /// <summary>Marks a package as installed only for others, which lets autoremove take it, or as installed by the user.</summary>
+    public Task Mark(string package, bool asDependency)
+    {
+        if (family is "pacman")
+        {
+            return Run($"pacman -D {(asDependency ? "--asdeps" : "--asexplicit")} {package}");
+        }
+
+        if (FamilyLab.UsesDnf5)
+        {
+            return Run($"dnf -y mark {(asDependency ? "dependency" : "user")} {package}");
+        }
+
+        return Run($"dnf mark {(asDependency ? "remove" : "install")} {package}");
+    }
 
     /// <summary>The versions of the lab's packages that its own database has.</summary>
     public async Task<string[]> Versions() => [.. (await Run(family is "pacman" ? "pacman -Q" : "rpm -qa --qf '%{NAME} %{VERSION}-%{RELEASE}\\n'"))

@@ -92,32 +92,33 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
     }
 
     [Theory]
-    [InlineData("dnf", "dnf mark remove", "dnf mark install", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("pacman", "pacman -D --asdeps", "pacman -D --asexplicit")]
-    public async Task A_pinned_plan_covers_what_goes_and_nothing_else_goes(string family, string forOthers, string forItself)
+    [InlineData("dnf", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("pacman")]
+    public async Task A_pinned_plan_covers_what_goes_and_nothing_else_goes(string family)
     {
         var container = await lab.Container(family);
-        await container.Run($"{forOthers} lab-db");
+        await container.Mark("lab-db", asDependency: true);
         var approved = (await container.Patch("--dry-run", "--autoremove")).Succeeded();
         Assert.Equal(["lab-db"], approved.Removed);
-        await container.Run($"{forOthers} lab-web");
+        await container.Mark("lab-web", asDependency: true);
         var changed = (await container.Patch("--autoremove", "--plan", approved.Fingerprint)).Failed("plan-changed");
         Assert.Equal(["lab-db", "lab-web"], changed.Removed.Order());
         Assert.Equal(Old, await container.Versions());
 
-        await container.Run($"{forItself} lab-web");
+        await container.Mark("lab-web", asDependency: false);
         Assert.Equal(["lab-db"], (await container.Patch("--autoremove", "--plan", approved.Fingerprint)).Succeeded().Removed);
         Assert.Equal(New[1..], await container.Versions());
     }
 
     [Theory]
     [Long]
-    [InlineData("dnf", "dnf mark remove", "rpmsave")]
-    [InlineData("pacman", "pacman -D --asdeps", "pacsave")]
-    public async Task Autoremove_saves_a_changed_configuration_file(string family, string forOthers, string ending)
+    [InlineData("dnf", "rpmsave")]
+    [InlineData("pacman", "pacsave")]
+    public async Task Autoremove_saves_a_changed_configuration_file(string family, string ending)
     {
         var container = await lab.Container(family);
-        await container.Run($"{forOthers} lab-web; echo mine >/etc/lab-web.conf");
+        await container.Mark("lab-web", asDependency: true);
+        await container.Run("echo mine >/etc/lab-web.conf");
 
         Assert.Equal(["lab-web"], (await container.Patch("--autoremove")).Succeeded().Removed);
 
@@ -126,12 +127,12 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
 
     [Theory]
     [Long]
-    [InlineData("dnf", "dnf mark remove")]
-    [InlineData("pacman", "pacman -D --asdeps")]
-    public async Task Autoremove_takes_no_package_that_is_held_or_skipped(string family, string forOthers)
+    [InlineData("dnf")]
+    [InlineData("pacman")]
+    public async Task Autoremove_takes_no_package_that_is_held_or_skipped(string family)
     {
         var container = await lab.Container(family);
-        await container.Run($"{forOthers} lab-db");
+        await container.Mark("lab-db", asDependency: true);
 
         var found = (await container.Patch("--autoremove", "--exclude", "lab-db")).Succeeded();
 
@@ -151,8 +152,9 @@ public sealed class FamilyTests(FamilyLab lab) : IClassFixture<FamilyLab>
             }
             pack /tmp/old app-lib 1 ''; pack /tmp/old app 1 'Requires: app-lib'; pack /tmp/old app-gone 1 ''
             pack /srv/repo app 2 ''; pack /srv/repo app-new 1 'Obsoletes: app-gone < 2'
-            rpm -i /tmp/old/*.rpm; rm -r /srv/repo/repodata; createrepo_c -q /srv/repo; dnf -q mark remove app-lib
+            rpm -i /tmp/old/*.rpm; rm -r /srv/repo/repodata; createrepo_c -q /srv/repo
             """);
+        await container.Mark("app-lib", asDependency: true);
         var approved = (await container.Patch("--dry-run", "--autoremove")).Succeeded();
         Assert.Contains("app-new - 1-1", approved.Changes);
         Assert.Equal(["app-gone"], approved.Removed); // before the upgrade app-lib is needed

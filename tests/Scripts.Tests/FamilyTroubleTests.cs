@@ -34,15 +34,7 @@ public sealed class FamilyTroubleTests(FamilyLab lab)
     public async Task A_temporary_directory_that_fills_up_on_the_way_is_said_and_hides_no_update(string family)
     {
         var container = await lab.Container(family);
-        await container.Run($"""
-            manager=$(command -v {family}); mv $manager $manager.real
-            cat >$manager <<'END'
-            #!/bin/sh
-            case $* in *--assumeno* | *--dry-run* | *--print*) head -c 20000000 /dev/zero >/tmp/fill 2>/dev/null ;; esac
-            exec {family}.real "$@"
-            END
-            chmod 755 $manager
-            """);
+        await container.Intercept("*--assumeno* | *--dry-run* | *--print*", "head -c 20000000 /dev/zero >/tmp/fill 2>/dev/null");
         (await container.PatchAfter("mount -t tmpfs -o size=17m small /tmp", "--dry-run")).Failed("no-space");
     }
 
