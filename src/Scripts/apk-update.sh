@@ -177,7 +177,7 @@ read_repositories() {
             address = $i; if (component != "") sub(/\/$/, "", address)
             print named, address component
         }
-    }' "$work/repositories" >"$work/sources" || fail no-space 'The repositories cannot be written.'
+    }' "$work/repositories" >"$work/sources" 2>"$errors" || fail_to_write 'the repositories'
     release=
     [ ! -r /etc/alpine-release ] || read -r release </etc/alpine-release
     case $release in
@@ -307,7 +307,7 @@ download_plan() {
     file=/lib/apk/db/installed
     [ -r "$file" ] || file=/usr/lib/apk/db/installed
     need_room_for_download "$downloads" "$(awk 'sub(/^S:/, "") { bytes += $0 } END { printf "%.0f", bytes * 1.5 }' "$file")"
-    cut -f 1,3,5 "$work/plan" >"$work/expected" || fail no-space 'The plan cannot be written.'
+    cut -f 1,3,5 "$work/plan" >"$work/expected" 2>"$errors" || fail_to_write 'the plan'
     with_lock end apk --cache-dir "$downloads" update || fail_of_download repository-unreachable
     with_lock end apk --cache-dir "$downloads" cache --upgrade download || fail_of_download repository-unreachable
     while IFS='	' read -r name version origin; do
@@ -339,14 +339,14 @@ simulate() {
 
 # Writes needed, and plans again without all else. One call of apk takes either names to upgrade or names to ignore.
 keep_to_named() {
-    awk -F '\t' '$2 != "" { print $1 }' "$work/planned" >"$work/offered" || fail no-space 'The plan cannot be written.'
-    among "$work/named" "$work/offered" >"$work/needed" || fail no-space 'The plan cannot be written.'
+    awk -F '\t' '$2 != "" { print $1 }' "$work/planned" >"$work/offered" 2>"$errors" || fail_to_write 'the plan'
+    among "$work/named" "$work/offered" >"$work/needed" 2>"$errors" || fail_to_write 'the plan'
     if [ -s "$work/needed" ]; then
         # shellcheck disable=SC2046 # names without blanks
         simulate planned_apk upgrade --no-self-upgrade --simulate $(cat "$work/needed")
-        cut -f 1 "$work/planned" >>"$work/needed" || fail no-space 'The plan cannot be written.'
+        cut -f 1 "$work/planned" >>"$work/needed" 2>"$errors" || fail_to_write 'the plan'
     fi
-    beyond "$work/needed" "$work/offered" >>"$work/ignored" || fail no-space 'The plan cannot be written.'
+    beyond "$work/needed" "$work/offered" >>"$work/ignored" 2>"$errors" || fail_to_write 'the plan'
     simulate planned_upgrade --simulate
 }
 
@@ -378,7 +378,7 @@ find_pending() {
     logged end apk version -v -l '<' || fail_because apk-failed
     awk -v OFS='\t' 'sub(/</, " < ") && $2 == "<" && (match($1, /-[^-]*-r[0-9]*$/) || match($1, /-[^-]*$/)) {
         print substr($1, 1, RSTART - 1), substr($1, RSTART + 1), $3, $4
-    }' "$work/log" >"$work/pending" || fail no-space 'The plan cannot be written.'
+    }' "$work/log" >"$work/pending" 2>"$errors" || fail_to_write 'the plan'
 }
 
 list_pending() {

@@ -271,7 +271,7 @@ run_foreign() {
     shift
     runs=$((runs + 1))
     pipe=$work/pipe$runs last_line="nanny-patch: end of ${work##*/}"
-    mkfifo "$pipe" || fail no-space 'No pipe can be made in the temporary directory.'
+    mkfifo "$pipe" 2>"$errors" || fail_to_write 'a pipe'
     : >"$work/earlier"
     copy_output <"$pipe" >"$work/later" 3>&- &
     copier=$!
@@ -409,11 +409,15 @@ is_due() {
 
 remember_versions() {
     { mkdir -p "$kept_directory" && cp "$work/versions" "$unfinished.new" && mv "$unfinished.new" "$unfinished"; } \
-        || stop_before_command "$unfinished can't be written."
+        2>"$errors" || stop_before_command "$unfinished"
     sync "$unfinished" "$kept_directory" 2>/dev/null || sync
 }
 
-stop_before_command() { finish 100 no-space "$name was not updated: $1 Free some space: \"df -h\" shows what is full."; }
+# stop_before_command PATH: like fail_to_write, but the document still lists what was updated before.
+stop_before_command() {
+    explain_write "$1"
+    finish 100 "$cause" "$name was not updated. $because"
+}
 
 # A helper script that finds its own version in the file does nothing, also when the build of that version has failed. So the files get
 # their earlier text back, and the next run builds again.
@@ -448,7 +452,7 @@ run_update() {
     else
         # Helper scripts call clear, which fails without a terminal. It is not in our temporary directory: a service may keep this PATH.
         { mkdir -p "$kept_directory/bin" && echo '#!/bin/sh' >"$kept_directory/bin/clear" && chmod 755 "$kept_directory/bin/clear"; } \
-            || stop_before_command "$kept_directory/bin/clear can't be written."
+            2>"$errors" || stop_before_command "$kept_directory/bin/clear"
         set -- bash "$helper_file"
         case $address in */tools/addon/*) set -- type=update "$@" ;; esac # without it, an add-on asks whether to remove itself
         set -- env PHS_SILENT=1 "PATH=$kept_directory/bin:$PATH" "$@"

@@ -37,7 +37,7 @@ begin_applications() {
     case ${NANNY_VERSIONS:-} in
         '') ;;
         *[!A-Za-z0-9.+:~_@=,/-]*) fail invalid-argument 'NANNY_VERSIONS is not a list of NAME=VERSION.' 2 ;;
-        *) printf '%s\n' "$NANNY_VERSIONS" | tr ',=' '\n\t' >"$work/wanted" || fail no-space 'The versions cannot be written.' ;;
+        *) printf '%s\n' "$NANNY_VERSIONS" | tr ',=' '\n\t' >"$work/wanted" 2>"$errors" || fail_to_write 'the versions' ;;
     esac
 }
 
@@ -56,12 +56,13 @@ note_item() {
         printf '%s%.1000s' "$separator" "$field"
         separator='	'
     done >>"$work/items"
-    echo >>"$work/items" || fail no-space 'The list of applications cannot be written.'
+    echo >>"$work/items" 2>"$errors" || fail_to_write 'the list of applications'
 }
 
 # Writes plan, held and kept from the items that have a newer version, and ends the run if that is not the approved plan.
 make_plan() {
-    awk -F '\t' -v OFS='\t' '$2 == "newer" { print $1, $3, $4, 0, $5, $6 }' "$work/items" >"$work/newer"
+    awk -F '\t' -v OFS='\t' '$2 == "newer" { print $1, $3, $4, 0, $5, $6 }' "$work/items" >"$work/newer" \
+        2>"$errors" || fail_to_write 'the plan'
     excluded_of "$work/newer" | awk -F '\t' -v OFS='\t' '!seen[$1]++ { print $1, "excluded", 0, $2, $3 }' >"$work/held"
     beyond "$work/held" "$work/newer" >"$work/open"
     awk -F '\t' '$6 != "" { print $1 }' "$work/open" >"$work/kept"
@@ -104,7 +105,7 @@ finish() {
             if (lists_items) printf ",\"applications\":[%s]", items
             printf ",\"effect\":%s", quote(effect)
         }' "$work/done" "$work/plan" "$work/held" "$work/kept" "$work/warnings" "$work/items" >"$work/document" \
-        || fail no-space 'The result cannot be written to the temporary directory.'
+        2>"$errors" || fail_to_write 'the result'
     printf '%s' "$members" >>"$work/document"
     if [ -n "${2:-}" ]; then
         printf 'nanny-patch: %s: %s\n' "$2" "$3" >&2

@@ -86,9 +86,9 @@ configure() {
             printf "APT::Get::AutomaticRemove \"false\";\nAPT::Get::AutoRemove \"false\";\n" >configuration
             if (architectures != "") printf "#clear APT::Architectures;\nAPT::Architectures {%s };\n", architectures >configuration
             if (hooks == 1 && hook == "/usr/sbin/dpkg-preconfigure --apt || true") printf "#clear DPkg::Pre-Install-Pkgs;\n" >configuration
-        }' "$work/config") || fail no-space 'The configuration for apt cannot be written.'
+        }' "$work/config" 2>"$errors") || fail_to_write 'the configuration for apt'
     [ -n "$native" ] || fail apt-failed 'apt does not say what architecture this is.'
-    printf '%s\n' "$await_log" >"$work/await-log" || fail no-space 'The configuration for apt cannot be written.'
+    printf '%s\n' "$await_log" >"$work/await-log" 2>"$errors" || fail_to_write 'the configuration for apt'
 }
 
 # apt copies dpkg's output from a terminal, and stops when dpkg has ended. What it has not read by then is lost, and that is where the
@@ -134,7 +134,7 @@ write_preferences() {
                 if (!used[i] && i <= wished) print patterns[i] " is held or skipped, but matches no installed package." >> warnings
                 printf "Package: %s\nPin: version *\nPin-Priority: -1\n\n", patterns[i]
             }
-        }' "$work/patterns" "$work/before" >"$work/pins" || fail no-space 'The list of held packages cannot be written.'
+        }' "$work/patterns" "$work/before" >"$work/pins" 2>"$errors" || fail_to_write 'the list of held packages'
     put_pins_first
 }
 
@@ -144,9 +144,10 @@ put_pins_first() {
         preferences=/etc/apt/preferences
         eval "$(apt-config shell preferences Dir::Etc::preferences/f)"
         : >"$work/preferences"
-        [ ! -f "$preferences" ] || cat "$preferences" >"$work/preferences" || fail no-space 'The list of held packages cannot be written.'
+        [ ! -f "$preferences" ] || cat "$preferences" >"$work/preferences" 2>"$errors" || fail_to_write 'the list of held packages'
     fi
-    { cat "$work/pins" "$work/preferences" >"$work/both" && mv "$work/both" "$work/preferences"; } || fail no-space 'The list of held packages cannot be written.'
+    { cat "$work/pins" "$work/preferences" >"$work/both" && mv "$work/both" "$work/preferences"; } \
+        2>"$errors" || fail_to_write 'the list of held packages'
 }
 
 # Writes plan (name, from, to, security, origin), removals, essential (those of them that the system needs), downgrades and kept.
@@ -158,7 +159,7 @@ simulate() {
     # shellcheck disable=SC2086 # the command is one or two words of our own
     logged ask "$@" -s $command || return
     for list in plan removals essential downgrades kept; do
-        : >"$work/$list" || fail no-space 'The plan cannot be written.'
+        : >"$work/$list" 2>"$errors" || fail_to_write 'the plan'
     done
     # shellcheck disable=SC2016 # awk's fields, not the shell's
     LC_ALL=C awk -v OFS='\t' -v plan="$work/plan" -v removals="$work/removals" -v kept="$work/kept" -v downgrades="$work/downgrades" \

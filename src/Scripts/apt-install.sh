@@ -154,7 +154,7 @@ file_start='function file_start(name, version) { sub(/:.*/, "", name); gsub(/:/,
 # not make the directory "partial".
 download_plan() {
     set -- -o "Dir::Cache::archives=$kept_files/"
-    mkdir -p "$kept_files/partial" 2>"$work/log" || fail_of_download no-space
+    mkdir -p "$kept_files/partial" 2>"$errors" || fail_to_store_download
     [ -n "$keep_until" ] || borrow_from_cache
     find_missing_downloads "$@"
     if [ -s "$work/missing" ]; then
@@ -191,7 +191,7 @@ read_growth() {
 # For recall_download. Also an empty plan must be the same on the copy.
 note_download() {
     cat /etc/machine-id >"$downloads/machine-id" 2>/dev/null
-    cp "$work/complaints" "$downloads/complaints" 2>"$work/log" || fail_of_download no-space
+    cp "$work/complaints" "$downloads/complaints" 2>"$errors" || fail_to_store_download
 }
 
 # find_missing_downloads OPTION...: writes missing, with address, file and size of each package that apt would have to download.
@@ -199,7 +199,7 @@ note_download() {
 find_missing_downloads() {
     # shellcheck disable=SC2086 # as above
     with_lock end planned_apt_get -y "$@" --print-uris $command || fail_because apt-failed
-    awk '/^\047/ && !/^\047file:/' "$work/log" >"$work/missing" || fail no-space 'The plan cannot be written.'
+    awk '/^\047/ && !/^\047file:/' "$work/log" >"$work/missing" 2>"$errors" || fail_to_write 'the plan'
 }
 
 need_whole_download() {

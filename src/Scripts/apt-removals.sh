@@ -18,25 +18,25 @@ settle_removals() {
     find_losses
     [ -s "$work/losses" ] || return 0
 
-    { cp "$work/plan" "$work/whole-plan" && cp "$work/losses" "$work/whole-losses"; } || fail no-space 'The plan cannot be written.'
+    { cp "$work/plan" "$work/whole-plan" && cp "$work/losses" "$work/whole-losses"; } 2>"$errors" || fail_to_write 'the plan'
     if [ ! -e "$work/unpinned-removals" ]; then
         [ -z "$preferences" ] || simulate apt-get -c "$work/apt.conf" || fail_because apt-failed
-        cp "$work/removals" "$work/unpinned-removals" || fail no-space 'The plan cannot be written.'
+        cp "$work/removals" "$work/unpinned-removals" 2>"$errors" || fail_to_write 'the plan'
     fi
     plan_without_removals
     blame_one_by_one
     if [ -s "$work/blamed" ]; then
-        cat "$work/blamed" >>"$work/blocked" || fail no-space 'The plan cannot be written.'
+        cat "$work/blamed" >>"$work/blocked" 2>"$errors" || fail_to_write 'the plan'
         pin_to "$work/blamed"
         command=dist-upgrade
         simulate planned_apt_get || fail_because apt-failed
         find_losses
         [ -s "$work/losses" ] || return 0
-        { cp "$work/plan" "$work/whole-plan" && cp "$work/losses" "$work/whole-losses"; } || fail no-space 'The plan cannot be written.'
+        { cp "$work/plan" "$work/whole-plan" && cp "$work/losses" "$work/whole-losses"; } 2>"$errors" || fail_to_write 'the plan'
     fi
     plan_without_removals
     awk -F '\t' -v OFS='\t' 'FILENAME ~ /\/whole-losses$/ { losses = losses sep $1; sep = " "; next } { print $1, $2, losses }' \
-        "$work/whole-losses" "$work/doubtful" >>"$work/blocked" || fail no-space 'The plan cannot be written.'
+        "$work/whole-losses" "$work/doubtful" >>"$work/blocked" 2>"$errors" || fail_to_write 'the plan'
 }
 
 # "upgrade --with-new-pkgs" never removes. Writes doubtful: the updates of whole-plan that it keeps back.
@@ -44,7 +44,7 @@ plan_without_removals() {
     command='upgrade --with-new-pkgs'
     simulate planned_apt_get || fail_because apt-failed
     [ ! -s "$work/removals" ] || fail would-remove "The update would remove: $(some_of "$work/removals")."
-    beyond "$work/plan" "$work/whole-plan" | awk -F '\t' '$2 != ""' >"$work/doubtful" || fail no-space 'The plan cannot be written.'
+    beyond "$work/plan" "$work/whole-plan" | awk -F '\t' '$2 != ""' >"$work/doubtful" 2>"$errors" || fail_to_write 'the plan'
 }
 
 # Writes blamed, as blocked: the doubtful updates that need a loss when they are installed alone, with what they need.
@@ -52,12 +52,12 @@ blame_one_by_one() {
     : >"$work/blamed"
     [ "$(wc -l <"$work/doubtful")" -le "$most_doubtful" ] || return 0
     while IFS='	' read -r suspect suspect_version _; do
-        printf '%s\n' "$suspect" >"$work/trial" || fail no-space 'The plan cannot be written.'
+        printf '%s\n' "$suspect" >"$work/trial" 2>"$errors" || fail_to_write 'the plan'
         add_what_is_needed "$work/trial" "$work/whole-plan" </dev/null || continue
         find_losses
         lost=$(among "$work/whole-losses" "$work/losses" | tr '\n' ' ')
         [ -z "$lost" ] || printf '%s\t%s\t%s\n' "$suspect" "$suspect_version" "${lost% }" >>"$work/blamed" \
-            || fail no-space 'The plan cannot be written.'
+            2>"$errors" || fail_to_write 'the plan'
     done <"$work/doubtful"
 }
 
@@ -96,7 +96,7 @@ find_replacements() {
             dpkg --compare-versions "$its_version" "$operator" "$limit" || continue
             dpkg --compare-versions "$its_candidate" "$operator" "$limit" || continue
         fi
-        printf '%s\t%s\t%s\n' "$relation" "$outgoing" "$incoming" >>"$work/replacements" || fail no-space 'The plan cannot be written.'
+        printf '%s\t%s\t%s\n' "$relation" "$outgoing" "$incoming" >>"$work/replacements" 2>"$errors" || fail_to_write 'the plan'
     done <"$work/relations"
 }
 
@@ -120,7 +120,7 @@ find_losses() {
         FILENAME !~ /\/removals$/ { stays[$1] = 1; next }
         !($1 in replaced) || ($1 in stays) || $1 ~ vital' \
         "$work/plan" "$work/replacements" "$work/essential" "$work/holds" "$work/excluded" "$work/removals" >"$work/losses" \
-        || fail no-space 'The plan cannot be written.'
+        2>"$errors" || fail_to_write 'the plan'
 }
 
 # Says what is kept back for a loss, and sets refused_removals to that text where an update that was asked for is not done. It is no failure
@@ -156,7 +156,7 @@ report_blocked() {
                 printf "The update of %s%s would remove %s. ", names[text], more, text
             }
         }' "$work/kept" "$work/unpinned-removals" "$work/left-open" "$work/unnamed" "$work/holds" "$work/excluded" "$work/blocked" \
-        >"$work/blame" || fail no-space 'The plan cannot be written.'
+        >"$work/blame" 2>"$errors" || fail_to_write 'the plan'
     [ ! -e "$work/by-wish" ] || warn 'Packages that would break one that stays as it is are kept back.'
     [ -s "$work/blame" ] || return 0
     blame="$(cat "$work/blame")Such an update is kept back. If you want the removal, do that update by hand. If not, exclude the update."
@@ -176,7 +176,7 @@ allow_replaced() {
             END { exit refused }' >"$work/guard.awk" && printf '%s\n' 'APT::Get::Remove "true";' \
             "DPkg::Pre-Install-Pkgs:: \"NANNY_GUARD= awk -f '$work/guard.awk' '$work/replaced' -\";" \
             'DPkg::Tools::Options::NANNY_GUARD=::Version "2";' >"$work/replacing.conf"
-    } || fail no-space 'The plan cannot be written.'
+    } 2>"$errors" || fail_to_write 'the plan'
     replacing=1
 }
 

@@ -48,7 +48,7 @@ survey_versions() {
             if (name == "base-files" && version == candidate) print installed, candidate, $1 " " $2 > base_files
         }
         END { flush() }' "$work/archive-kinds" "$work/version-tables" >"$work/version-list" \
-        || fail no-space 'The versions cannot be written.'
+        2>"$errors" || fail_to_write 'the versions'
     [ ! -s "$work/plan" ] || [ -s "$work/version-list" ] || fail apt-failed 'The answer of "apt-cache policy" cannot be read.'
 }
 
@@ -65,7 +65,7 @@ survey_archives() {
     set +f
     set -- /var/lib/apt/lists/*Release
     set -f
-    printf '%s\n' "$@" >"$work/release-files" || fail no-space 'The list of archives cannot be written.'
+    printf '%s\n' "$@" >"$work/release-files" 2>"$errors" || fail_to_write 'the list of archives'
     set -- "$work/archive-list" "$work/release-files"
     [ ! -r /etc/os-release ] || set -- /etc/os-release "$@"
     archives_seen=$(LC_ALL=C awk -v OFS='\t' -v kinds="$work/archive-kinds" '
@@ -135,7 +135,7 @@ survey_archives() {
                 print kind, list[i], is_proxmox, substr(name, 1, 80) > kinds
             }
             print advised, priorities
-        }' "$@") || fail no-space 'The list of archives cannot be written.'
+        }' "$@" 2>"$errors") || fail_to_write 'the list of archives'
     case $archives_seen in *security*) has_security_archive=1 ;; *) has_security_archive= ;; esac
     case $archives_seen in *priorities*) has_priorities=1 ;; *) has_priorities= ;; esac
 }
@@ -168,7 +168,7 @@ with_versions() {
             if ($4) offer[$1] = n
             if ($8) { pinned[$1] = 1; has_pin[$1, n] = 1 }
             next
-        }'"$program" "$work/version-list" "$@" || fail no-space 'The plan cannot be written.'
+        }'"$program" "$work/version-list" "$@" 2>"$errors" || fail_to_write 'the plan'
 }
 
 # Gives the plan its fourth field. The version that is planned need not be the fix: a later one has the fix, too. So has a package that
@@ -186,7 +186,7 @@ mark_plan() {
         ($1, $3) in place { $4 = marking($1, place[$1, $3] + 0) }
         $1 in is_heir { $4 = 1 }
         { print }' "$work/removals" "$work/replacements" "$work/plan" >"$work/marked"
-    mv "$work/marked" "$work/plan" || fail no-space 'The plan cannot be written.'
+    mv "$work/marked" "$work/plan" 2>"$errors" || fail_to_write 'the plan'
 }
 
 # Proxmox's packages are installed in any case, so its machines always have something to go by.
@@ -201,11 +201,11 @@ reach_for_fixes() {
     find_waiting_fixes
     if [ -s "$work/waiting" ] && grep -q ' (phased [0-9]*%)$' "$work/version-tables"; then
         printf 'APT::Get::Always-Include-Phased-Updates "true";\n' >>"$work/apt.conf" \
-            || fail no-space 'The configuration for apt cannot be written.'
+            2>"$errors" || fail_to_write 'the configuration for apt'
         plan_again
         find_waiting_fixes
     fi
-    awk -F '\t' '$2 != ""' "$work/waiting" >"$work/left" || fail no-space 'The plan cannot be written.'
+    awk -F '\t' '$2 != ""' "$work/waiting" >"$work/left" 2>"$errors" || fail_to_write 'the plan'
     [ ! -s "$work/left" ] || leave "$work/left"
 }
 
@@ -225,7 +225,7 @@ find_waiting_fixes() {
 # Only fixes and what they need: every other update is pinned to what it is, and the plan is made again. Proxmox supports only whole
 # upgrades, so on its machines all of its packages are taken, too. What is left out is said, so that nobody takes the list for all there is.
 keep_to_security() {
-    cp "$work/plan" "$work/offered" || fail no-space 'The plan cannot be written.'
+    cp "$work/plan" "$work/offered" 2>"$errors" || fail_to_write 'the plan'
     find_updates_of_replaced
     asked_for='$2 != "" && (($1, $3) in place) && is_asked_for($1, place[$1, $3] + 0)'
     with_versions "$asked_for" "$work/offered" >"$work/needed"
@@ -262,14 +262,14 @@ fixes_need_nothing() {
     [ ! -s "$work/removals" ] || return 1
     pin_to "$work/others"
     simulate planned_apt_get && [ ! -s "$work/removals" ] && [ -z "$(beyond "$work/plan" "$work/needed")" ] && return 0
-    tail -n "+$(($(wc -l <"$work/pins") + 1))" "$work/preferences" >"$work/both" || fail no-space 'The plan cannot be written.'
-    mv "$work/both" "$work/preferences" || fail no-space 'The plan cannot be written.'
+    tail -n "+$(($(wc -l <"$work/pins") + 1))" "$work/preferences" >"$work/both" 2>"$errors" || fail_to_write 'the plan'
+    mv "$work/both" "$work/preferences" 2>"$errors" || fail_to_write 'the plan'
     return 1
 }
 
 find_others() {
     awk -F '\t' 'FILENAME ~ /\/needed$/ { needed[$1] = 1; next } $2 != "" && !($1 in needed)' "$work/needed" "$work/offered" \
-        "$work/instead" >"$work/others" || fail no-space 'The plan cannot be written.'
+        "$work/instead" >"$work/others" 2>"$errors" || fail_to_write 'the plan'
 }
 
 # Accounts for each update that the plan does not have.
@@ -327,7 +327,7 @@ find_held() {
             }
         }' "$work/plan" "$work/holds" "$work/excluded" "$work/ring" "$work/named" "$work/unnamed" "$work/removals" "$work/kept" \
         "$work/blocked" >"$work/waiting"
-    mv "$work/waiting" "$work/kept" || fail no-space 'The plan cannot be written.'
+    mv "$work/waiting" "$work/kept" 2>"$errors" || fail_to_write 'the plan'
 
     [ ! -s "$work/hidden" ] || report_hidden_fixes
     [ ! -s "$work/untested" ] || warn "These security updates wait, as an earlier ring has not tested them: $(some_of "$work/untested")."
@@ -343,7 +343,7 @@ report_hidden_fixes() {
     default_release=$(sed -n 's/^APT::Default-Release "\(..*\)";$/\1/Ip' "$work/config")
     awk -F '\t' -v default_release="${default_release:+1}" -v work="$work" '
         { print $1 > (work ($2 || !default_release ? "/hidden-by-pin" : "/hidden-by-default")) }' "$work/hidden" \
-        || fail no-space 'The plan cannot be written.'
+        2>"$errors" || fail_to_write 'the plan'
     hiding=
     if [ -s "$work/hidden-by-default" ]; then
         hiding="APT::Default-Release \"$default_release\" hides security updates from apt: $(some_of "$work/hidden-by-default")."

@@ -93,7 +93,7 @@ judge_sources() {
         --format '$(FILENAME)	$(METAKEY)	$(SITE)	$(RELEASE)	$(COMPONENT)	$(ARCHITECTURE)	$(SOURCESENTRY)	$(DESCRIPTION)' \
         'Created-By: Packages' >"$work/targets" 2>"$work/targets-log" 3>&- || return 1
     LC_ALL=C awk -F '\t' -v OFS='\t' -v host="$host" -v native="$native" "$source_functions" \
-        "$work/config" "$work/before" "$work/log" "$work/targets" >"$work/sources" || fail no-space 'The list of sources cannot be written.'
+        "$work/config" "$work/before" "$work/log" "$work/targets" >"$work/sources" 2>"$errors" || fail_to_write 'the list of sources'
     while IFS='	' read -r finding value _; do
         case $finding in
             lists) has_lists=1 ;;
@@ -202,7 +202,7 @@ report_unsecured() {
         sub(/^ *-?[0-9]+ /, "") && / Packages$/ {
             if ($0 in component) { of_any = component[$0]; if (is_candidate) of_candidate = of_any } else if (is_candidate) is_served = 1
         }
-        END { flush() }' "$work/sources" "$work/version-tables" >"$work/unsecured" || fail no-space 'The list of sources cannot be written.'
+        END { flush() }' "$work/sources" "$work/version-tables" >"$work/unsecured" 2>"$errors" || fail_to_write 'the list of sources'
     [ -s "$work/unsecured" ] || return 0
     read -r _ _ security_source <"$work/unsecured"
     components=$(awk -F '\t' '!seen[$2]++ { printf "%s%s", sep, $2; sep = " " }' "$work/unsecured")

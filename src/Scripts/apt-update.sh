@@ -42,7 +42,7 @@ main() {
     # shellcheck disable=SC2086 # the command is one or two words of our own
     [ -z "$autoremove" ] || [ "$mode$wanted_plan" = apply ] || find_autoremovals $command --auto-remove
     if [ -s "$work/removals" ]; then
-        sort -u -o "$work/autoremovals" "$work/autoremovals" "$work/removals" || fail no-space 'The plan cannot be written.'
+        sort -u -o "$work/autoremovals" "$work/autoremovals" "$work/removals" 2>"$errors" || fail_to_write 'the plan'
     fi
     hold_to_plan
     [ -z "$is_fetching" ] || note_download
@@ -122,7 +122,7 @@ find_cves() {
 pin_versions() {
     read_versions
     awk -v ring="$work/ring" '{ printf "Package: %s\nPin: version %s\nPin-Priority: 999\n\n", $1, $2; print $1 "\t" $2 > ring }' \
-        "$work/wanted" >"$work/pins" || fail no-space 'The versions cannot be written.'
+        "$work/wanted" >"$work/pins" 2>"$errors" || fail_to_write 'the versions'
     put_pins_first
 }
 
@@ -144,7 +144,7 @@ yield_to_own_pins() {
                 $0 == "" { if (record in ours) delete ours[record]; else printf "%s", record; record = "" }
                 END { printf "%s", record }' "$work/overruled" "$work/preferences" >"$work/both" && mv "$work/both" "$work/preferences" \
                 && beyond "$work/overruled" "$work/ring" >"$work/both" && mv "$work/both" "$work/ring"
-        } || fail no-space 'The versions cannot be written.'
+        } 2>"$errors" || fail_to_write 'the versions'
         simulate planned_apt_get || fail_because apt-failed
         survey_versions
     done
@@ -155,7 +155,7 @@ pin_to() {
     awk -F '\t' '
         $2 != "" { printf "Package: %s\nPin: version %s\nPin-Priority: 32767\n\n", $1, $2 }
         { printf "Package: %s\nPin: version *\nPin-Priority: -1\n\n", $1 }' "$1" >"$work/pins" \
-            || fail no-space 'The plan cannot be written.'
+            2>"$errors" || fail_to_write 'the plan'
     put_pins_first
 }
 
@@ -196,15 +196,15 @@ make_plan() {
 
 # Writes named-and-needed, and pins all else that is planned to what it is.
 keep_to_named() {
-    cp "$work/plan" "$work/offered" || fail no-space 'The plan cannot be written.'
+    cp "$work/plan" "$work/offered" 2>"$errors" || fail_to_write 'the plan'
     find_updates_of_replaced
-    among "$work/named" "$work/offered" >"$work/named-and-needed" || fail no-space 'The plan cannot be written.'
+    among "$work/named" "$work/offered" >"$work/named-and-needed" 2>"$errors" || fail_to_write 'the plan'
     [ ! -s "$work/named-and-needed" ] || add_what_is_needed "$work/named-and-needed" "$work/offered" || fail_because apt-failed
     [ ! -s "$work/instead" ] || among "$work/named" "$work/instead" >>"$work/named-and-needed" \
-        || fail no-space 'The plan cannot be written.'
+        2>"$errors" || fail_to_write 'the plan'
     cat "$work/offered" "$work/instead" | beyond "$work/named-and-needed" - | cut -f 1,2 >"$work/left" \
-        || fail no-space 'The plan cannot be written.'
-    { cat "$work/left" && beyond "$work/named" "$work/blocked"; } >"$work/unnamed" || fail no-space 'The plan cannot be written.'
+        2>"$errors" || fail_to_write 'the plan'
+    { cat "$work/left" && beyond "$work/named" "$work/blocked"; } >"$work/unnamed" 2>"$errors" || fail_to_write 'the plan'
     leave "$work/left"
 }
 
@@ -216,10 +216,10 @@ add_what_is_needed() {
         command="install --only-upgrade --no-install-recommends -o APT::Get::Upgrade-By-Source-Package=false $(cut -f 1 "$1")"
         simulate planned_apt_get || { command=$upgrade; return 1; }
         command=$upgrade
-        cat "$work/plan" >>"$1" || fail no-space 'The plan cannot be written.'
+        cat "$work/plan" >>"$1" 2>"$errors" || fail_to_write 'the plan'
         # It may remove a package that fits the old version alone, although that has an update which fits the new one.
         [ -s "$work/removals" ] && [ -n "$(among "$work/removals" "$2" | beyond "$1" -)" ] || return 0
-        among "$work/removals" "$2" >>"$1" || fail no-space 'The plan cannot be written.'
+        among "$work/removals" "$2" >>"$1" 2>"$errors" || fail_to_write 'the plan'
     done
 }
 
@@ -229,7 +229,7 @@ add_what_is_needed() {
 settle_downgrades() {
     downgrades=$(awk -F '\t' '{ printf "%s%s (%s to %s)", sep, $1, $2, $3; sep = ", " }' "$work/downgrades")
     if grep -qi '^\(APT::Get::Allow-Downgrades\|Unattended-Upgrade::Allow-downgrade\) "\(1\|true\|yes\|on\|with\|enable\)";' "$work/config"; then
-        printf 'APT::Get::Allow-Downgrades "true";\n' >>"$work/apt.conf" || fail no-space 'The configuration for apt cannot be written.'
+        printf 'APT::Get::Allow-Downgrades "true";\n' >>"$work/apt.conf" 2>"$errors" || fail_to_write 'the configuration for apt'
         warn "Downgraded, as preferences of this machine ask for: $downgrades."
         return 0
     fi
@@ -254,7 +254,8 @@ leave_unsigned() {
             if (!(source in unsigned) && !(bare in unsigned)) signed[name] = 1
             next
         }
-        { split($0, field, "\t"); if (!(field[1] in signed)) print field[1], field[2] }' "$work/unsigned" "$work/policy" "$work/plan" >"$work/left" || fail no-space 'The plan cannot be written.'
+        { split($0, field, "\t"); if (!(field[1] in signed)) print field[1], field[2] }' "$work/unsigned" "$work/policy" "$work/plan" >"$work/left" \
+            2>"$errors" || fail_to_write 'the plan'
     [ -s "$work/left" ] || return 0
     leave "$work/left"
     warn "Skipped, because their repository is not signed: $(cut -f 1 "$work/left" | tr '\n' ' ' | sed 's/ $//'). To allow it, give that repository the option trusted=yes."

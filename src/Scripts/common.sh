@@ -57,10 +57,10 @@ begin() {
     free_full_disk
     make_work_directory
     require_space
-    for list in warnings plan held kept removals autoremovals begun cves gaps open left-open new-configs; do : >"$work/$list"; done
+    for list in errors warnings plan held kept removals autoremovals begun cves gaps open left-open new-configs; do : >"$work/$list"; done
     : >"$work/patterns"
     [ -z "$exclusions" ] || printf '%s\n' "$exclusions" | tr , '\n' >"$work/patterns"
-    [ -z "$only" ] || printf '%s\n' "$only" | tr , '\n' >"$work/named" || fail no-space 'The names cannot be written.'
+    [ -z "$only" ] || printf '%s\n' "$only" | tr , '\n' >"$work/named" 2>"$errors" || fail_to_write 'the names'
     passwords= # of proxies, each with a line end after it
     take_proxies /etc/environment
 }
@@ -119,12 +119,46 @@ hide_passwords() {
 
 # Sets work. What is written there decides what is installed: a file that could not be written whole must not pass for a short one.
 make_work_directory() {
-    made=$(mktemp -d 2>&1) || case $made in
-        *'o space'* | *uota*) fail no-space "No temporary directory can be made: $made" ;;
-        *ead-only*) fail read-only "No temporary directory can be made: $made" ;;
-        *) fail no-temporary-directory "No temporary directory can be made: $made" ;;
-    esac
+    if ! made=$(mktemp -d 2>&1); then
+        explain_error no-temporary-directory 'Could not create a temporary directory' "$made"
+        fail "$cause" "$because"
+    fi
     work=$made
+    errors=$work/errors
+}
+
+# COMMAND 2>"$errors" || fail_to_write WHAT: ends the run after a helper such as awk or cp has failed, and quotes its error.
+# WHAT is a description of a temporary file, or the path of any other file or directory.
+fail_to_write() {
+    explain_write "$1"
+    fail "$cause" "$because"
+}
+
+# explain_write WHAT: sets cause and because for fail_to_write. It reads the exit code of the command before it.
+explain_write() {
+    set -- "$1" $?
+    # shellcheck disable=SC2034 # for release-document.sh
+    write_has_failed=1
+    check_work_directory || return 0 # the error message could not be saved either
+    cat "$errors" >&2
+    error_lines=$(tail -n 3 "$errors" | cut -c 1-300 | tr '\n' ' ')
+    cause=$family-failed
+    case $2 in 137 | 143) cause=killed ;; esac
+    # dash's echo and printf report a full disk only as an "I/O error".
+    case $1 in /*) if df -Pk "$1" "${1%/*}" 2>/dev/null | grep -qE ' 0 +[0-9]+% '; then cause=no-space; fi ;; esac
+    explain_error "$cause" "Could not write $1" "$error_lines(exit code $2)"
+}
+
+# explain_error CODE CONTEXT ERROR: like explain, but needs neither a file nor awk, since those may be what has failed.
+explain_error() {
+    case $3 in
+        *'o space left'* | *'uota exceeded'*) cause=no-space ;;
+        *'ead-only file system'*) cause=read-only ;;
+        *'annot allocate memory'* | *'ut of memory'* | *'emory exhausted'*) cause=no-memory ;;
+        *) cause=$1 ;;
+    esac
+    cure
+    because="$2: $3.${cure:+ $cure}"
 }
 
 # Reads the database before anything is done to it. One without any package is lost, and no system without updates.
@@ -145,11 +179,20 @@ fail_of_database() {
 
 # Ends the run where the temporary directory has become full: what was written there may be a part of the truth, and reads as all of it.
 need_room() {
+    check_work_directory && return
+    # shellcheck disable=SC2034 # for release-document.sh
+    write_has_failed=1
+    fail "$cause" "$because"
+}
+
+# Fails, and sets cause and because, if the temporary directory can no longer be written.
+check_work_directory() {
     probes=$((${probes:-0} + 1)) # a new file each time: one that is there has its room
     { printf x >"$work/probe$probes"; } 2>/dev/null && return
-    cause=no-space
-    cure
-    fail no-space "The temporary directory ${work%/*} has become full. $cure"
+    # Try again with cat, which names the reason where the shell's printf may not.
+    error_lines=$({ echo x | cat >"$work/probe$probes"; } 2>&1)
+    explain_error no-temporary-directory "Could not write to the temporary directory ${work%/*}" "${error_lines:-it may have been full}"
+    return 1
 }
 
 # Says which copies of the database there are.
@@ -304,7 +347,7 @@ note_cves() {
 # NANNY_VERSIONS is NAME=VERSION[,...]: what an earlier ring has tested. Writes wanted, with a name and its version on each line.
 read_versions() {
     case $NANNY_VERSIONS in *[!A-Za-z0-9.+:~_@=,-]*) fail "$family-failed" 'NANNY_VERSIONS is not a list of NAME=VERSION.' ;; esac
-    printf '%s\n' "$NANNY_VERSIONS" | tr ',=' '\n ' >"$work/wanted" || fail no-space 'The versions cannot be written.'
+    printf '%s\n' "$NANNY_VERSIONS" | tr ',=' '\n ' >"$work/wanted" 2>"$errors" || fail_to_write 'the versions'
 }
 
 # What was approved is what is done, or nothing is. The text hashed is the one of PlanFingerprint: what goes has the version "-".
@@ -314,7 +357,7 @@ hold_to_plan() {
     plan_hash=$(awk -F '\t' -v OFS='\t' 'FILENAME ~ /\/plan$/ { print $1, $3; next } { print $1, "-" }' "$work/plan" "$work/autoremovals" | LC_ALL=C sort -u | sha256sum) \
         || fail "$family-failed" 'There is no sha256sum here to compare plans with.'
     [ "${plan_hash%% *}" = "$wanted_plan" ] || finish 100 plan-changed 'What would be installed or removed has changed since the plan was approved; nothing was done.'
-    cp "$work/autoremovals" "$work/approved" || fail no-space 'The plan cannot be written.'
+    cp "$work/autoremovals" "$work/approved" 2>"$errors" || fail_to_write 'the plan'
 }
 
 # The upgrade may leave more over than anybody could tell before it. What was not approved is for the next plan.
@@ -384,7 +427,7 @@ logged() {
         # Another one if a process left behind still holds the last one open.
         if [ ! -e "$copied" ]; then
             pipe=$work/pipe$runs
-            mkfifo "$pipe" || fail no-space 'No pipe can be made in the temporary directory.'
+            mkfifo "$pipe" 2>"$errors" || fail_to_write 'a pipe'
         fi
         output=$pipe copied=$work/copied$runs
         (
@@ -647,7 +690,7 @@ excluded_of() {
 
 # refuse_beyond NAMES WHY: ends the run if the plan updates a package that is not in the file NAMES.
 refuse_beyond() {
-    beyond "$1" "$work/plan" | awk -F '\t' '$2 != "" { print $1 }' >"$work/unwanted" || fail no-space 'The plan cannot be written.'
+    beyond "$1" "$work/plan" | awk -F '\t' '$2 != "" { print $1 }' >"$work/unwanted" 2>"$errors" || fail_to_write 'the plan'
     [ -s "$work/unwanted" ] || return 0
     more=$(head -n 20 "$work/unwanted" | tr '\n' ' ')
     fail unsupported-option "$2 Nothing was installed. These have updates too: ${more% }. Install all updates instead." 2
@@ -748,12 +791,12 @@ finish() {
             print status > result
         }' "$work/cves" "$work/plan" "$work/held" "$work/kept" "$work/warnings" "$work/autoremovals" "$work/gaps" "$work/left-open" \
         "$work/open" "$work/new-configs" "$os_release" "$work/before" "$work/after" >"$work/document" \
-        || fail no-space 'The result cannot be written to the temporary directory.'
+        2>"$errors" || fail_to_write 'the result'
     printf '%s,"sources_seen":[%s]' "$services_members" "$(sources_seen)" >>"$work/document"
     if [ -e "$work/programs" ] && traits=$(print_traits 2>/dev/null); then printf '%s' "$traits" >>"$work/document"; fi
     [ -z "${is_fetched:-}" ] || printf ',"fetched":true' >>"$work/document"
     [ -z "${kept_bytes:-}" ] || printf ',"download_bytes":%s' "$kept_bytes" >>"$work/document"
-    read -r status <"$work/result" || fail no-space 'The result cannot be written to the temporary directory.'
+    read -r status <"$work/result" 2>"$errors" || fail_to_write 'the result'
     [ "$status" -eq 0 ] || status=100 # a package manager's own codes are its own
     [ -z "$service_failure" ] || status=100 cause=service-failed because=$service_failure
     # An installation would repair or refuse something, whatever its plan is. The agent then does not take an empty plan for its result.

@@ -173,7 +173,8 @@ list_services() {
                 item = items[i]
                 print item, line[item], images[item], scale[item], idle[item], condition[item], owners[item]
             }
-        }' part=updaters "$work/updaters" part=containers "$work/containers" >"$work/services"
+        }' part=updaters "$work/updaters" part=containers "$work/containers" >"$work/services" \
+            2>"$errors" || fail_to_write 'the list of services'
     need_room
 }
 

@@ -23,8 +23,6 @@ keep() {
     sync "$state/$1" "$state" 2>/dev/null || :
 }
 
-fail_of_state() { fail no-space "Nothing can be written to $state. Free some space: \"df -h\" and \"df -i\" show what is full."; }
-
 # may_go ID...: notes images for tidy.
 may_go() { { cat "$state/unused" 2>/dev/null; printf '%s\n' "$@"; } | sort -u | keep unused; }
 
@@ -70,7 +68,7 @@ pull_image() {
     has_room_for_image || return
     printf 'nanny-patch: pulling %s for %s\n' "$repository@$digest" "$name" >&2
     if logged end docker pull ${platform:+--platform "$platform"} -- "$repository@$digest"; then
-        [ -n "$keep_until" ] || may_go "$(image_id "$repository@$digest")" || fail_of_state
+        [ -n "$keep_until" ] || may_go "$(image_id "$repository@$digest")" 2>"$errors" || fail_to_write "$state"
         return
     fi
     explain pull-failed
@@ -170,7 +168,7 @@ install_services() {
     need_room
     go_on
     awk -F '\t' "$container_fields"'FILENAME ~ /\/order$/ { if ($2 != "restart") goes[$1] = 1; next } container() && item in goes' \
-        "$work/order" "$work/containers" | keep begun || fail_of_state
+        "$work/order" "$work/containers" | keep begun 2>"$errors" || fail_to_write "$state"
     is_installing=1
     last_project=
     migrated_project=

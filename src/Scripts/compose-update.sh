@@ -61,8 +61,8 @@ main() {
     [ "$stage" != install ] || [ ! -f "$state/unpulled" ] || cat "$state/unpulled" >"$work/unpulled"
     fetch_images
     if [ "$stage" = fetch ] && [ -s "$work/plan" ]; then
-        keep refused <"$work/refused" || fail_of_state
-        keep unpulled <"$work/unpulled" || fail_of_state
+        keep refused <"$work/refused" 2>"$errors" || fail_to_write "$state"
+        keep unpulled <"$work/unpulled" 2>"$errors" || fail_to_write "$state"
         find_shares
         list_projects
         end_run

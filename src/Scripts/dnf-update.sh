@@ -214,7 +214,7 @@ read_table() {
         $1 == "replacing" { held = ""; name = $2; if (NF == 3) sub(/[.][^.]*$/, "", name); print "replace", name; next }
         NF == 1 { held = $1; next }
         held != "" && NF >= 5 { take(held, $1, $2, $3); held = ""; next }
-        NF >= 5 { take($1, $2, $3, $4) }' "$work/log" >"$work/table" || fail no-space 'The plan cannot be written.'
+        NF >= 5 { take($1, $2, $3, $4) }' "$work/log" >"$work/table" 2>"$errors" || fail_to_write 'the plan'
     # Names as the database has them, with the version it has now. Of what may be there in several versions, such as kernels, the oldest
     # goes when there are too many: the same table has a newer one, and so this is no removal.
     for list in plan removals replaced outgoing; do : >"$work/$list"; done
@@ -226,7 +226,8 @@ read_table() {
         pass == 1 { planned[$2] = coming[$2, $3] = 1; name = known($2, $3); print name, version[name], $4, 0, $5 > (work "/plan"); next }
         $1 == "remove" && ($2, $3) in coming { print $4 > (work "/outgoing"); next }
         $1 == "remove" { plain = $4; sub(/^[0-9]+:/, "", plain); print known($2, $3), $2 "-" plain "." $3 > (work "/removals") }
-        $1 == "replace" && !($2 in planned) && !seen[$2]++ { print $2 > (work "/replaced") }' "$work/before" "$work/table" "$work/table"
+        $1 == "replace" && !($2 in planned) && !seen[$2]++ { print $2 > (work "/replaced") }' "$work/before" "$work/table" "$work/table" \
+            2>"$errors" || fail_to_write 'the plan'
     if [ -s "$work/outgoing" ] && [ -s "$work/removals" ]; then let_modules_go; fi
 }
 
@@ -260,7 +261,7 @@ find_fixes() {
             if (!sub(/[.][a-z][a-z0-9_]*$/, "", word) || !match(word, /-[^-]+-[^-]+$/)) continue
             print substr(word, 1, RSTART - 1), substr(word, RSTART + 1)
         }
-    }' "$work/log" >"$work/fixes" || fail no-space 'The plan cannot be written.'
+    }' "$work/log" >"$work/fixes" 2>"$errors" || fail_to_write 'the plan'
 }
 
 find_cves() { ask_for_advisories logged end && awk -F '\t' '{ print $1 "\t" $4 }' "$work/advisories"; }

@@ -33,7 +33,7 @@ begin_downloads() {
     recall_kept
     [ -z "$is_offline" ] || return 0
     forget_download
-    [ -z "$is_fetching" ] || mkdir -p "$downloads" || fail no-space "$downloads cannot be made."
+    [ -z "$is_fetching" ] || mkdir -p "$downloads" 2>"$errors" || fail_to_write "$downloads"
 }
 
 forget_download() {
@@ -76,7 +76,7 @@ settle_download() {
     [ -n "$has_kept" ] || recall_kept # another download may have ended by now
     [ -z "$has_kept" ] || drop_what_is_not_pending
     [ -n "$is_fetching$is_offline" ] || return 0
-    cut -f 1,3 "$work/plan" | LC_ALL=C sort -u >"$work/to-download" || fail no-space 'The plan cannot be written.'
+    cut -f 1,3 "$work/plan" | LC_ALL=C sort -u >"$work/to-download" 2>"$errors" || fail_to_write 'the plan'
     if [ -n "$is_offline" ]; then
         [ "$(cat "$work/to-download")" = "$(cat "$downloads/plan")" ] \
             || finish 100 plan-changed 'What would be installed is not what was downloaded; nothing was done.'
@@ -87,7 +87,7 @@ settle_download() {
         if [ -n "$file_start" ]; then download_and_keep; else download_plan; fi
     fi
     if [ -n "$is_fetched" ] && [ -z "$keep_until" ]; then
-        cp "$work/to-download" "$downloads/plan" 2>"$work/log" || fail_of_download no-space
+        cp "$work/to-download" "$downloads/plan" 2>"$errors" || fail_to_store_download
         return 0
     fi
     forget_download
@@ -193,13 +193,13 @@ in_directory() (
 # The family's download_plan puts the plan's packages into kept_files. Without a time they are for a rehearsal, or for an installation that
 # follows its snapshot, and are kept for a day.
 download_and_keep() {
-    describe_plan "${keep_until:-$(($(date +%s) + 86400))}" || fail no-space 'The plan cannot be written.'
+    describe_plan "${keep_until:-$(($(date +%s) + 86400))}" 2>"$errors" || fail_to_write 'the plan'
     [ -z "$has_kept" ] || remove_damaged
     is_downloading=1
     {
         mkdir -p "$kept_files" "$kept_downloads/begun" && touch "$kept_downloads/sums" "$kept_downloads/index" \
             && echo "$$ $(start_of_process $$)" >"$kept_downloads/begun/owner"
-    } 2>"$work/log" || fail_of_download no-space
+    } 2>"$errors" || fail_to_store_download
     download_plan
     if [ -z "$is_fetched" ]; then
         undo_download
@@ -207,7 +207,7 @@ download_and_keep() {
     fi
     {
         take_sums >"$work/sums" && add_to_index >"$work/index" && put_kept index && put_kept sums && rm -r "$kept_downloads/begun"
-    } 2>"$work/log" || fail_of_download no-space
+    } 2>"$errors" || fail_to_store_download
     is_downloading='' has_kept=1
 }
 
@@ -307,7 +307,7 @@ begin_in_cache() {
     {
         files_below "$1" >"$kept_downloads/begun/before" && cp "$work/plan-index" "$kept_downloads/begun/index" \
             && printf '%s\n' "$1" >"$kept_downloads/begun/cache"
-    } 2>"$work/log" || fail_of_download no-space
+    } 2>"$errors" || fail_to_store_download
     link_kept "$1"
 }
 
@@ -315,7 +315,7 @@ take_from_cache() {
     {
         new_in_cache "$1" >"$work/taken" && in_directory "$kept_files" rm -f -- <"$work/taken" \
             && link_files "$1" "$kept_files" "$work/taken" && in_directory "$1" rm -f -- <"$work/taken"
-    } 2>"$work/log" || fail_of_download no-space
+    } 2>"$errors" || fail_to_store_download
 }
 
 # new_in_cache CACHE: prints the files of the download's packages that were not there before it.
@@ -354,6 +354,12 @@ need_room_in() {
     cure
     fail no-space "The updates were not downloaded. $1 has $(($3 / 1024)) MiB free, and $(($2 + to_install + 100)) are needed:\
  $shares and 100 as a reserve. $cure"
+}
+
+fail_to_store_download() {
+    explain_write "$downloads"
+    forget_download
+    fail "$cause" "$because"
 }
 
 fail_of_download() {

@@ -34,7 +34,7 @@ note_image_download() {
             { line[key] = $0; is_asked_for[key] = $3; until[key] = $4 }
             END { for (key in line) print line[key] }' >"$work/downloaded"
     need_room
-    put_downloaded || fail no-space "Nothing can be written to $downloaded. Free some space: \"df -h\" and \"df -i\" show what is full."
+    put_downloaded 2>"$errors" || fail_to_write "$downloaded"
 }
 
 put_downloaded() { mkdir -p "${downloaded%/*}" && cp "$work/downloaded" "$downloaded.new" && mv -f "$downloaded.new" "$downloaded"; }

@@ -238,7 +238,7 @@ note_newer_tags() {
             }
         }
         { print }' part=tags "$work/registry/tags" part=lines "$work/tag-lines" part=items "$work/items" >"$work/rest" \
-        || fail no-space 'The list of applications cannot be written.'
+        2>"$errors" || fail_to_write 'the list of applications'
     mv "$work/rest" "$work/items"
     need_room
 }

@@ -115,9 +115,9 @@ lock_is_taken() { grep -q 'unable to lock database' "$work/log"; }
 
 # Since version 7 pacman fetches as a user of its own, who may not enter the directory of our other files: the copy has one that lets others through.
 refresh_lists() {
-    copy=$(mktemp -d) || fail no-space 'No temporary directory can be made.'
+    copy=$(mktemp -d 2>"$errors") || fail_to_write 'the package lists'
     trap 'cd /; rm -rf "$work" "$copy"' EXIT
-    if ! chmod 711 "$copy" || ! mkdir "$copy/sync" || ! ln -s "${real%/}/local" "$copy/local"; then fail no-space 'The temporary directory cannot be written.'; fi
+    { chmod 711 "$copy" && mkdir "$copy/sync" && ln -s "${real%/}/local" "$copy/local"; } 2>"$errors" || fail_to_write 'the package lists'
     repositories=$(pacman-conf --repo-list 2>"$work/log") || fail_because pacman-failed
     [ -n "$repositories" ] || fail no-repositories 'pacman has no repository: pending updates are unknown.'
     if [ -n "$is_offline" ]; then
@@ -126,7 +126,7 @@ refresh_lists() {
         logged end pacman --dbpath "$copy" --logfile /dev/null --noconfirm -Sy || fail_because repository-unreachable
     fi
     # Never into the real place: that would prepare a partial upgrade.
-    [ -z "$is_fetching" ] || [ -n "$keep_until" ] || cp -pR "$copy/sync" "$downloads/" 2>"$work/log" || fail_of_download no-space
+    [ -z "$is_fetching" ] || [ -n "$keep_until" ] || cp -pR "$copy/sync" "$downloads/" 2>"$errors" || fail_to_store_download
     for repository in $repositories; do
         [ -s "$copy/sync/$repository.db" ] || fail_because repository-unreachable
     done

@@ -171,7 +171,7 @@ leave_what_is_bound() {
             }
         }
         { print }' part=excluded "$work/excluded" part=staying "$work/items" part=all "$work/items" >"$work/rest" \
-        || fail no-space 'The list of applications cannot be written.'
+        2>"$errors" || fail_to_write 'the list of applications'
     mv "$work/rest" "$work/items"
 }
 

@@ -70,7 +70,7 @@ registry_begin() {
     reg_seconds=${registry_seconds:-20}
     reg_same=$reg_root/var/lib/nanny-patch/same-images
     [ ! -d "$reg_work" ] || return 0
-    mkdir -m 700 "$reg_work" || fail no-space 'No directory can be made in the temporary directory.'
+    mkdir -m 700 "$reg_work" 2>"$errors" || fail_to_write 'a temporary directory'
     for reg_list in answers facts read silent tags; do : >"$reg_work/$reg_list"; done
     case ${NANNY_MANIFESTS:-} in
         '' | *[!a-z0-9:,/._-]*) ;;

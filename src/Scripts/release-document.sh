@@ -13,7 +13,7 @@ warns() { note_obstacle "$1" false "$2" "$3"; }
 
 note_obstacle() {
     printf '%s\t%s\t%.900s\t%.900s\n' "$1" "$2" "$(printf %s "$3" | tr '[:cntrl:]' ' ')" "$(printf %s "$4" | tr '[:cntrl:]' ' ')" \
-        >>"$work/obstacles" || fail no-space 'The plan cannot be written.'
+        >>"$work/obstacles" 2>"$errors" || fail_to_write 'the plan'
 }
 
 is_blocked() { grep -q '^[a-z0-9-]*	true	' "$work/obstacles"; }
@@ -45,7 +45,7 @@ with_progress() {
     status_kind=$1 phase_end=$2 how=$3
     shift 3
     status_pipe=$work/status$runs
-    mkfifo "$status_pipe" || fail no-space 'No pipe can be made in the temporary directory.'
+    mkfifo "$status_pipe" 2>"$errors" || fail_to_write 'a pipe'
     follow_status <"$status_pipe" 3>&- &
     follower=$!
     exec 5>"$status_pipe"
@@ -120,12 +120,12 @@ finish() {
         -v download="${download_bytes:-null}" -v needed="${needed_bytes:-null}" -v free="${free_bytes:-null}" -v fetched="$is_fetched" \
         "$json_functions$release_document" "$work/held" "$work/removed" "$work/warnings" "$work/new-configs" "$work/packages" \
         "$work/stay" "$work/obstacles" "$os_release" >"$work/document" \
-        || fail_briefly no-space 'The result cannot be written to the temporary directory.'
+        2>"$errors" || { explain_write 'the result'; fail_briefly "$cause" "$because"; }
     if [ -n "${2:-}" ]; then
         printf 'nanny-patch: %s: %s\n' "$2" "$3" >&2
         printf ',"error":{"code":"%s","message":%s}' "$2" "$(quoted "$3")" >>"$work/document"
     fi
-    printf '}\n' >>"$work/document" || fail_briefly no-space 'The result cannot be written to the temporary directory.'
+    printf '}\n' >>"$work/document" 2>"$errors" || { explain_write 'the result'; fail_briefly "$cause" "$because"; }
     cat "$work/document" >&3
     exit "$1"
 }
@@ -135,7 +135,7 @@ fail() {
     if [ "$effect" = broken ]; then
         [ -z "$stopping" ] || set -- stopped 'Told to stop in the middle of the upgrade.' 143
         set -- "$1" "$2 The upgrade to Debian $to is not finished. Roll the container back, or run the upgrade again." "${3:-100}"
-        if [ "$1" != no-space ]; then
+        if [ "$1" != no-space ] && [ -z "${write_has_failed:-}" ]; then # finish needs to write files
             [ -z "$mariadb_ran" ] || ! mariadb_is_whole || start_mariadb
             finish "$3" "$1" "$2"
         fi

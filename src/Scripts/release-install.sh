@@ -15,7 +15,7 @@ download_upgrade() {
     {
         cp "$work/goes" "$place/removals" && echo "$download_bytes" >"$place/download-bytes" && sync -f "$place" \
             && echo "$from $to" >"$place/ready"
-    } || fail no-space "The download cannot be written to $place."
+    } 2>"$errors" || fail_to_write "$place"
     [ "$mode" = apply ] || is_fetched=1
 }
 
@@ -110,7 +110,7 @@ begin_upgrade() {
             mkdir "$unfinished_upgrade" && cp "$work/before" "$work/packages" "$unfinished_upgrade/" \
                 && sync "$unfinished_upgrade/before" "$unfinished_upgrade/packages" \
                 && echo "$from $to" >"$unfinished_upgrade/step" && sync "$unfinished_upgrade/step" "$unfinished_upgrade"
-        } || { rm -rf "$unfinished_upgrade"; give_up no-space "$unfinished_upgrade cannot be written."; }
+        } 2>"$errors" || { explain_write "$unfinished_upgrade"; rm -rf "$unfinished_upgrade"; give_up "$cause" "$because"; }
     fi
     if ! prepare_switch 2>"$work/log"; then
         cancel_switch
@@ -151,7 +151,7 @@ end_upgrade() {
     installed >"$work/after" || fail_of_database 'cannot be read after the upgrade'
     ! dpkg_is_unsettled || fail apt-failed "dpkg has not finished with ${unsettled:-its journal}."
     awk -F '\t' 'FILENAME == ARGV[1] { has[$1, $3] = $4 == "installed"; next } $2 != "" && !has[$1, $3]' "$work/after" "$work/packages" \
-        >"$work/rest" || fail no-space 'The result cannot be written to the temporary directory.'
+        >"$work/rest" 2>"$errors" || fail_to_write 'the result'
     # A package whose last file another one takes over is gone without a removal.
     removed_until "$work/after" | beyond - "$work/rest" >"$work/not-upgraded"
     [ ! -s "$work/not-upgraded" ] || fail apt-failed "These packages were not upgraded: $(some_of "$work/not-upgraded")."
@@ -159,7 +159,7 @@ end_upgrade() {
     start_mariadb
     sync -f /var/lib/dpkg
     # The document still needs the list of before.
-    cp "$unfinished_upgrade/before" "$work/before" || fail no-space 'The result cannot be written to the temporary directory.'
+    cp "$unfinished_upgrade/before" "$work/before" 2>"$errors" || fail_to_write 'the result'
     is_resumed='' effect=changed
     sed -i '/^upgrade-unfinished	/d' "$work/obstacles"
     sed -i '/^An earlier update did not end with these packages/d' "$work/warnings"

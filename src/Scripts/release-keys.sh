@@ -69,7 +69,7 @@ judge_keys() {
         { source = key_of($1, $2) }
         $4 == "missing" && (source in kind) { print kind[source], $1 " " $2, $3, $7, id[source] }
         $4 == "there" && $5 == "other" { print "accepted", $1 " " $2, $3, $7, $8 }' "$work/refused-keys" "$work/sources" >"$work/keys" \
-        || fail no-space 'The list of sources cannot be written.'
+        2>"$errors" || fail_to_write 'the list of sources'
     while IFS='	' read -r kind repository file number detail; do
         place_of_key "$file" "$number"
         case $kind in

@@ -5,10 +5,10 @@ lists_mebibytes=300
 
 # Sets scratch, and archives. apt downloads as a user of its own, who may not enter the work directory.
 make_scratch() {
-    { scratch=$(mktemp -d) && chmod 755 "$scratch"; } || fail no-space 'No temporary directory can be made.'
+    { scratch=$(mktemp -d) && chmod 755 "$scratch"; } 2>"$errors" || fail_to_write 'a temporary directory'
     archives=$release_cache/archives
     [ -n "$is_fetching" ] || [ -d "$archives/partial" ] || archives=$scratch/archives
-    mkdir -p "$archives/partial" || fail no-space "$archives cannot be made."
+    mkdir -p "$archives/partial" 2>"$errors" || fail_to_write "$archives"
 }
 
 # The lists of both releases and apt's caches must not fill the disk of a running container.
@@ -34,13 +34,13 @@ make_lists() {
     make_scratch
     place=$scratch
     [ -z "$is_fetching" ] || place=$release_cache
-    list_source_files >"$place/files" || fail no-space 'The list of sources cannot be written.'
+    list_source_files >"$place/files" 2>"$errors" || fail_to_write 'the list of sources'
 
     progress 0 "Reading the package lists of Debian $from"
     make_view now
     use_view now "$scratch/old-lists" ''
     refresh_old_view
-    cp "$work/sources" "$work/known-sources" || fail no-space 'The list of sources cannot be written.'
+    cp "$work/sources" "$work/known-sources" 2>"$errors" || fail_to_write 'the list of sources'
     if [ -z "$is_resumed" ]; then
         make_view old "$old_name"
         use_view old "$scratch/old-lists" "$old_name"
@@ -55,7 +55,7 @@ make_lists() {
     refresh_new_view
     judge_keys
     judge_new_sources
-    cp "$work/obstacles" "$place/obstacles" || fail no-space 'The plan cannot be written.'
+    cp "$work/obstacles" "$place/obstacles" 2>"$errors" || fail_to_write 'the plan'
 }
 
 # In place of make_lists: what the download has left.
@@ -66,7 +66,7 @@ recall_lists() {
     sources_are_as_planned || fail plan-changed "apt's sources or pins have changed since the download. Nothing was done."
     make_scratch
     use_view new "$place/lists" "$new_name"
-    cp "$place/obstacles" "$work/obstacles" || fail no-space 'The plan cannot be written.'
+    cp "$place/obstacles" "$work/obstacles" 2>"$errors" || fail_to_write 'the plan'
 }
 
 # The lists of a release that has ended expire, and nothing is installed from these.
@@ -81,7 +81,7 @@ refresh_view() {
     logged end apt-get -q -c "$work/apt.conf" -o APT::Update::Error-Mode=any "$@" update
     refreshed=$?
     describe_sources
-    { [ "$age" = old ] || refused_keys; } >"$work/refused-keys" || fail no-space 'The list of sources cannot be written.'
+    { [ "$age" = old ] || refused_keys; } >"$work/refused-keys" 2>"$errors" || fail_to_write 'the list of sources'
     [ "$refreshed" -ne 0 ] || return 0
     cut -f 4 "$work/sources" | grep -qx missing || fail_because apt-failed
     awk '
@@ -102,7 +102,7 @@ describe_sources() {
         >"$work/targets" 2>"$work/targets-log" 3>&- \
         || fail apt-failed "apt cannot read its sources: $(head -n 3 "$work/targets-log" | sed "s|$view||")"
     LC_ALL=C awk -F '\t' -v OFS='\t' -v lists="$lists" -v view="$view" "$suite_functions$source_describer" "$work/targets" \
-        >"$work/sources" || fail no-space 'The list of sources cannot be written.'
+        >"$work/sources" 2>"$errors" || fail_to_write 'the list of sources'
 }
 
 # Whose a source is, its Release file says: so a mirror or a proxy counts at any address, and a vendor's "stable" does not. aptly writes
@@ -169,7 +169,7 @@ find_pending_updates() {
 pin_exclusions() {
     preferences=$view$pin_file wished=0
     : >"$work/preferences"
-    [ ! -f "$preferences" ] || cat "$preferences" >"$work/preferences" || fail no-space 'The list of held packages cannot be written.'
+    [ ! -f "$preferences" ] || cat "$preferences" >"$work/preferences" 2>"$errors" || fail_to_write 'the list of held packages'
     write_preferences
 }
 
@@ -185,7 +185,7 @@ judge_new_sources() {
         $4 == "there" && $5 == "other" && tolower($1) ~ (old "|debian[-_\/]?" from "([^0-9]|$)") { finding = "stays" }
         finding != "" && ++count[finding] <= 8 { print finding, $1, $2, $3 }
     ' "$work/known-sources" "$work/refused-keys" "$work/sources" >"$work/findings" \
-        || fail no-space 'The list of sources cannot be written.'
+        2>"$errors" || fail_to_write 'the list of sources'
     while IFS='	' read -r finding address suite file; do
         case $finding in
             third-party)

@@ -26,7 +26,7 @@ plan_upgrade() {
     [ -z "$is_resumed" ] || warns upgrade-unfinished "An earlier upgrade to Debian $to was not finished." \
         'Run the upgrade again to finish it, or roll the container back.'
     pin_exclusions
-    sort -u "$work/excluded" "$work/holds" >"$work/on-hold" || fail no-space 'The plan cannot be written.'
+    sort -u "$work/excluded" "$work/holds" >"$work/on-hold" 2>"$errors" || fail_to_write 'the plan'
     simulate_without_holds
     command=$full_upgrade
     if ! simulate planned_apt_get; then
@@ -34,8 +34,8 @@ plan_upgrade() {
         return
     fi
     keep_what_must_stay
-    cut -f 1-3 "$work/plan" >"$work/packages" || fail no-space 'The plan cannot be written.'
-    beyond "$work/plan" "$work/removals" >"$work/goes" || fail no-space 'The plan cannot be written.'
+    cut -f 1-3 "$work/plan" >"$work/packages" 2>"$errors" || fail_to_write 'the plan'
+    beyond "$work/plan" "$work/removals" >"$work/goes" 2>"$errors" || fail_to_write 'the plan'
     judge_holds
     judge_removals
     need_next_release
@@ -51,8 +51,8 @@ simulate_without_holds() {
     command=$full_upgrade
     simulate apt-get -q -c "$work/apt.conf" --ignore-hold || return 0
     is_free_solved=1
-    awk -F '\t' '$2 != ""' "$work/plan" >"$work/free-plan" || fail no-space 'The plan cannot be written.'
-    cp "$work/removals" "$work/free-removals" || fail no-space 'The plan cannot be written.'
+    awk -F '\t' '$2 != ""' "$work/plan" >"$work/free-plan" 2>"$errors" || fail_to_write 'the plan'
+    cp "$work/removals" "$work/free-removals" 2>"$errors" || fail_to_write 'the plan'
 }
 
 note_unsolved() {
@@ -86,7 +86,7 @@ keep_what_must_stay() {
     find_release_losses
     beyond "$work/on-hold" "$work/losses" >"$work/to-keep"
     [ -s "$work/to-keep" ] || return 0
-    cp "$work/kept" "$work/kept-before" || fail no-space 'The plan cannot be written.'
+    cp "$work/kept" "$work/kept-before" 2>"$errors" || fail_to_write 'the plan'
     command="$full_upgrade $(cut -f 1 "$work/to-keep" | sed 's/^mariadb-server-[0-9].*/mariadb-server/' | tr '\n' ' ')"
     if simulate planned_apt_get && [ -z "$(beyond "$work/kept-before" "$work/kept")" ]; then
         find_release_losses
@@ -104,7 +104,7 @@ keep_what_must_stay() {
 judge_holds() {
     cat "$work/packages" "$work/goes" >"$work/touched"
     { cut -f 1 "$work/free-plan" && cat "$work/free-removals" "$work/kept"; } | sort -u | beyond "$work/touched" - >"$work/left-behind"
-    cp "$work/on-hold" "$work/stay" || fail no-space 'The plan cannot be written.'
+    cp "$work/on-hold" "$work/stay" 2>"$errors" || fail_to_write 'the plan'
     grep -Ex "$core_packages" "$work/left-behind" >"$work/old-core"
     beyond "$work/on-hold" "$work/left-behind" >"$work/kept-back"
     among "$work/on-hold" "$work/left-behind" >"$work/in-the-way"
@@ -163,7 +163,7 @@ ask_for_addresses() {
         >"$work/answer" 2>"$work/log" 3>&- &
     wait $! || fail_because apt-failed
     ! grep -q "^'file:" "$work/answer" || has_local_packages=1
-    grep -v "^'file:" "$work/answer" >>"$work/addresses" || fail no-space 'The plan cannot be written.'
+    grep -v "^'file:" "$work/answer" >>"$work/addresses" 2>"$errors" || fail_to_write 'the plan'
 }
 
 # Sets download_bytes, needed_bytes, free_bytes and has_local_packages. The first step may upgrade a package that the second one removes.
@@ -179,7 +179,7 @@ measure_room() {
             gsub(/,/, "", $4)
             growth = / freed/ ? 0 : $4 * ($5 == "kB" ? 1e3 : $5 == "MB" ? 1e6 : $5 == "GB" ? 1e9 : 1)
         }
-        END { printf "%.0f %.0f\n", download, growth }' "$work/addresses" >"$work/sizes" || fail no-space 'The plan cannot be written.'
+        END { printf "%.0f %.0f\n", download, growth }' "$work/addresses" >"$work/sizes" 2>"$errors" || fail_to_write 'the plan'
     read -r download_bytes growth_bytes <"$work/sizes"
     if [ -n "$is_offline" ] && [ "$download_bytes" -gt 0 ] && ! is_blocked; then
         finish 100 plan-changed 'The upgrade now needs packages that were not downloaded. Nothing was done.'

@@ -14,7 +14,7 @@ find_apt_paths() {
         pin_parts Dir::Etc::preferencesparts/d setting_file Dir::Etc::main/f setting_parts Dir::Etc::parts/d \
         system_lists Dir::State::lists/d default_release APT::Default-Release)"
     case $system_lists in /?*/) ;; *) fail apt-failed 'apt does not say where its lists are.' ;; esac
-    cp "$work/apt.conf" "$work/common.conf" || fail no-space 'The configuration for apt cannot be written.'
+    cp "$work/apt.conf" "$work/common.conf" 2>"$errors" || fail_to_write 'the configuration for apt'
 }
 
 # Prints kind and path of each file that apt reads, and that may name a release.
@@ -38,16 +38,17 @@ list_source_files() {
 # make_view NAME [CODE-NAME]: without a code name the files are copied. An address may have a password, so only root reads the copies.
 make_view() {
     view=$place/sources/$1
-    { mkdir -p "$view$source_parts" "$view$pin_parts" && chmod 700 "$place/sources"; } || fail no-space "$view cannot be made."
+    { mkdir -p "$view$source_parts" "$view$pin_parts" && chmod 700 "$place/sources"; } 2>"$errors" || fail_to_write "$view"
     while IFS='	' read -r kind file; do
-        mkdir -p "$view${file%/*}" || fail no-space "$view cannot be made."
+        mkdir -p "$view${file%/*}" 2>"$errors" || fail_to_write "$view"
         if [ -n "${2:-}" ]; then
             LC_ALL=C awk -v kind="$kind" -v target="$2" -v old="$old_name" -v new="$new_name" "$suite_functions$source_rewriter" \
-                "$work/known-sources" "$place/sources/now$file" >"$view$file"
-            case $? in 0) continue ;; 3) ;; *) fail no-space "The copy of $file cannot be written." ;; esac
-            cat "$place/sources/now$file" >"$view$file" || fail no-space "The copy of $file cannot be written."
+                "$work/known-sources" "$place/sources/now$file" 2>"$errors" >"$view$file" && continue
+            rewritten=$?
+            [ "$rewritten" -eq 3 ] || (exit "$rewritten") || fail_to_write "$view$file"
+            cat "$place/sources/now$file" 2>"$errors" >"$view$file" || fail_to_write "$view$file"
         else
-            cat "$file" >"$view$file" || fail no-space "The copy of $file cannot be written."
+            cat "$file" 2>"$errors" >"$view$file" || fail_to_write "$view$file"
         fi
     done <"$place/files"
 }
@@ -56,7 +57,7 @@ make_view() {
 # The hooks of a refresh are left out: they would bring the system's own caches up to date with lists that it does not have.
 use_view() {
     view=$place/sources/$1 lists=$2
-    [ -d "$lists/partial" ] || mkdir -p "$lists/partial" || fail no-space "$lists cannot be made."
+    [ -d "$lists/partial" ] || mkdir -p "$lists/partial" 2>"$errors" || fail_to_write "$lists"
     {
         cat "$work/common.conf"
         printf '%s "%s";\n' Dir::Etc::sourcelist "$view$source_list" Dir::Etc::sourceparts "$view$source_parts" \
@@ -64,7 +65,7 @@ use_view() {
             Dir::Cache::archives "$archives/" Dir::Cache::pkgcache "$scratch/$1.bin" Dir::Cache::srcpkgcache '' \
             APT::Get::Purge false APT::Get::Fix-Missing false APT::Ignore-Hold false APT::Default-Release "$(default_release_as "$3")"
         printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success
-    } >"$work/apt.conf" || fail no-space 'The configuration for apt cannot be written.'
+    } >"$work/apt.conf" 2>"$errors" || fail_to_write 'the configuration for apt'
 }
 
 default_release_as() {

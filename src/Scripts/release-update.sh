@@ -119,7 +119,7 @@ find_step() {
 
 # Ends the run where the item is excluded, or where another release than the next one is asked for.
 end_unless_wanted() {
-    printf '%s\t%s\t%s\n' "$item" "$from" "$to" >"$work/item" || fail no-space 'The plan cannot be written.'
+    printf '%s\t%s\t%s\n' "$item" "$from" "$to" >"$work/item" 2>"$errors" || fail_to_write 'the plan'
     excluded_of "$work/item" >"$work/held"
     if [ -s "$work/held" ]; then
         hold_to_plan
@@ -135,10 +135,10 @@ end_unless_wanted() {
 
 # The fingerprint has the item and the removals. Those of an interrupted upgrade count, so that its approval also holds for the rest.
 hold_to_approved_step() {
-    { cp "$work/item" "$work/plan" && all_removals >"$work/autoremovals"; } || fail no-space 'The plan cannot be written.'
+    { cp "$work/item" "$work/plan" && all_removals >"$work/autoremovals"; } 2>"$errors" || fail_to_write 'the plan'
     hold_to_plan
     [ -n "$is_offline" ] || return 0
-    beyond "$release_cache/removals" "$work/goes" >"$work/unapproved" || fail no-space 'The plan cannot be written.'
+    beyond "$release_cache/removals" "$work/goes" >"$work/unapproved" 2>"$errors" || fail_to_write 'the plan'
     [ ! -s "$work/unapproved" ] \
         || finish 100 plan-changed "Since the download the upgrade would also remove $(some_of "$work/unapproved"). Nothing was done."
 }

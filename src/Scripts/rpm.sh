@@ -46,7 +46,7 @@ settle_rpm() {
     # What is rebuilt is the copy: where one file system lies over another, rpm could not put a new directory in the place of the old one.
     damaged=$place.damaged-$(date +%Y%m%d-%H%M%S)
     rm -rf "$place.copy"
-    cp -a "$place" "$place.copy" 2>"$work/log" || { rm -rf "$place.copy"; fail_because no-space; }
+    cp -a "$place" "$place.copy" 2>"$errors" || { explain_write "$place.copy"; rm -rf "$place.copy"; fail "$cause" "$because"; }
     if ! mv "$place" "$damaged" 2>"$work/log" || ! mv "$place.copy" "$place" 2>"$work/log"; then fail_because database-damaged; fi
     if logged wait rpm --rebuilddb && ! grep -qi skipping "$work/log" && rpm_installed >"$work/before" && [ -s "$work/before" ]; then
         warn "rpm's database could not be read and was rebuilt first. As it was, it is in $damaged."
@@ -222,9 +222,9 @@ judge_updates() {
             }
             print others + 0
         }' "$work/before" "$work/advising" "$work/fixes" "$work/allowed" "$work/excluded" "$work/replaced" "$work/plan" "$work/all" \
-        >"$work/counts" || fail no-space 'The plan cannot be written.'
+        >"$work/counts" 2>"$errors" || fail_to_write 'the plan'
     mv "$work/marked" "$work/plan"
-    read -r others <"$work/counts" || fail no-space 'The plan cannot be written.'
+    read -r others <"$work/counts" 2>"$errors" || fail_to_write 'the plan'
     [ "$others" -eq 0 ] || warn "Skipped, because only security updates were requested: $others other updates."
     [ ! -s "$work/unmarked" ] \
         || warn "Skipped, although they may be security updates: $(some_of "$work/unmarked"). To get them, install all updates."

@@ -78,24 +78,24 @@ security_patches='patch --with-interactive --category security'
 # Exclusions are locks in a file of this run alone, which ZYPP_CONF points to: a lock in the system's own file would
 # outlive a crash. A person's locks stand in ours, too.
 write_locks() {
-    merge_configuration >"$work/zypp.conf" || fail no-space "zypper's configuration cannot be copied."
+    merge_configuration >"$work/zypp.conf" 2>"$errors" || fail_to_write 'the configuration for zypper'
     theirs=$(sed -n 's/^[[:space:]]*locksfile\.path[[:space:]]*=[[:space:]]*//p' "$work/zypp.conf" | tail -n 1)
     : >"$work/nolocks"
     cat "${theirs:-/etc/zypp/locks}" >"$work/theirs" 2>/dev/null || : >"$work/theirs"
     { cat "$work/theirs" && echo; } >"$work/locks"
     while read -r pattern; do
         printf '\ntype: package\nmatch_type: glob\ncase_sensitive: on\nsolvable_name: %s\n' "$pattern"
-    done <"$work/patterns" >>"$work/locks" || fail no-space 'The list of held packages cannot be written.'
+    done <"$work/patterns" >>"$work/locks" 2>"$errors" || fail_to_write 'the list of held packages'
     for list in nolocks theirs locks later; do
         { cat "$work/zypp.conf" && printf '\n[main]\nlocksfile.path = %s\nlocksfile.apply = true\n' "$work/$list"; } >"$work/$list.conf" \
-            || fail no-space 'The list of held packages cannot be written.'
+            2>"$errors" || fail_to_write 'the list of held packages'
     done
 }
 
 pin_versions() {
     read_versions
     awk '{ printf "\ntype: package\nmatch_type: exact\ncase_sensitive: on\nsolvable_name: %s\nversion: > %s\n", $1, $2 }' \
-        "$work/wanted" >>"$work/locks" || fail no-space 'The versions cannot be written.'
+        "$work/wanted" >>"$work/locks" 2>"$errors" || fail_to_write 'the versions'
 }
 
 # All settings as zypper itself puts them together where ZYPP_CONF names no file: the first zypp.conf of /etc, /run and /usr/etc, and
@@ -190,12 +190,12 @@ find_fixes() {
     [ "$command" != dup ] || : >"$work/advising" # a rolling release has a patch now and then, but most of its fixes have none
     [ -s "$work/advising" ] || return 0
     with_lock end planned_zypper "$work/nolocks" --xmlout list-patches || { plain_log; forget_advisories; return; }
-    read_patches '' || fail no-space 'The plan cannot be written.'
+    read_patches '' 2>"$errors" || fail_to_write 'the plan'
     [ -s "$work/patches" ] || return 0
     # shellcheck disable=SC2046 # names without blanks
     with_lock end planned_zypper "$work/nolocks" --no-refresh info --type patch $(cut -f 1 "$work/patches") \
         || { forget_advisories; return; }
-    read_conflicts >"$work/fixes" || fail no-space 'The plan cannot be written.'
+    read_conflicts >"$work/fixes" 2>"$errors" || fail_to_write 'the plan'
 }
 
 # read_patches PATTERN: writes patches (name, severity, CVE numbers) of the security patches in the log whose summary has the pattern.
@@ -299,7 +299,7 @@ summary_of_security() {
 # Writes needed, locks all else that an update would install, and writes summary again. A patch takes all its packages or fails, so
 # security updates are installed as packages here.
 keep_to_wanted() {
-    awk -F '\t' '$1 == "upgrade" { print $2 }' "$work/summary" >"$work/needed" || fail no-space 'The plan cannot be written.'
+    awk -F '\t' '$1 == "upgrade" { print $2 }' "$work/summary" >"$work/needed" 2>"$errors" || fail_to_write 'the plan'
     [ -z "$only" ] || keep_needed_to "$work/named"
     if [ -n "$security_only" ]; then
         LC_ALL=C awk -F '\t' "$version_functions"'
@@ -310,16 +310,16 @@ keep_to_wanted() {
     if [ -s "$work/needed" ]; then
         # shellcheck disable=SC2046 # names without blanks
         summary "$work/locks" update --no-recommends $(cat "$work/needed") >"$work/asked" || fail_of_zypper zypper-failed
-        cut -f 2 "$work/asked" >>"$work/needed" || fail no-space 'The plan cannot be written.'
+        cut -f 2 "$work/asked" >>"$work/needed" 2>"$errors" || fail_to_write 'the plan'
     fi
     awk -F '\t' '$1 != "remove" { print $2 }' "$work/summary" | beyond "$work/needed" - \
         | sed 's/.*/\ntype: package\nmatch_type: exact\ncase_sensitive: on\nsolvable_name: &/' >>"$work/locks" \
-        || fail no-space 'The list of held packages cannot be written.'
+        2>"$errors" || fail_to_write 'the list of held packages'
     summary "$work/locks" "$command" >"$work/summary" || fail_of_zypper zypper-failed
 }
 
 keep_needed_to() {
-    { among "$1" "$work/needed" >"$work/fewer" && mv "$work/fewer" "$work/needed"; } || fail no-space 'The plan cannot be written.'
+    { among "$1" "$work/needed" >"$work/fewer" && mv "$work/fewer" "$work/needed"; } 2>"$errors" || fail_to_write 'the plan'
 }
 
 # One patch that is held, or cannot be installed, makes zypper refuse them all: then the fixes that can come do so as packages.

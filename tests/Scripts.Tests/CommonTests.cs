@@ -25,6 +25,36 @@ public sealed class CommonTests
         Assert.Equal(code is "killed", message.Contains("too little memory", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("echo 'awk: internal error' >&2; exit 2", "apt-failed", "awk: internal error")]
+    [InlineData("exit 2", "apt-failed", "exit code 2", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("kill -KILL $$", "killed", "too little memory", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("cat /dev/zero >/tmp/fill; exit 2", "no-space", "Free some space", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("rm -r /tmp/tmp.*; exit 2", "no-temporary-directory", "/tmp/tmp.", Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task A_failed_helper_program_is_reported_as_a_full_disk_only_if_the_disk_is_full(string fault, string code, string text)
+    {
+        await using var machine = await WithUpdate(new("web", "2"));
+        machine.Write("/usr/local/sbin/awk", $"#!/bin/sh\ncase $* in *reboot_required*) {fault} ;; esac\nexec /usr/bin/awk \"$@\"\n");
+        await machine.Succeed("chmod 755 /usr/local/sbin/awk; mount -t tmpfs -o size=20m small /tmp");
+
+        Assert.Contains(text, (await machine.Patch("--dry-run")).Failed(code).Error!.Message, StringComparison.Ordinal);
+    }
+
+    [Long]
+    [Theory]
+    [InlineData("touch nannyorleans", "apt-failed")]
+    [InlineData("mkdir nannyorleans; mount -t tmpfs -o ro small nannyorleans", "read-only")]
+    [InlineData("mkdir nannyorleans; mount -t tmpfs -o nr_inodes=1 small nannyorleans", "no-space")]
+    public async Task A_download_directory_that_cannot_be_created_is_reported_with_its_cause(string fault, string code)
+    {
+        await using var machine = await WithUpdate(new("web", "2"));
+        await machine.Succeed($"cd /var/cache; {fault}");
+
+        await using var run = machine.StartScript($"NANNY_FETCH=1\n{DebianMachine.Script}", "--dry-run");
+
+        Assert.Contains("mkdir: ", PatchRun.Of(await run.End()).Failed(code).Error!.Message, StringComparison.Ordinal);
+    }
+
     [Long]
     [Theory]
     [InlineData("kill -KILL $$")]

@@ -60,7 +60,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["dpkg-interrupted"] = new(
             "has an earlier update that was interrupted", "Install the updates: that repairs it.", FailureHelp.Install),
         ["no-space"] = NoSpace,
-        ["no-temporary-directory"] = NoSpace with { Note = "`/tmp` can't be used." },
+        ["no-temporary-directory"] = new("can't use its temporary directory", "Check that /tmp exists and is writable."),
         ["read-only"] = new("has a file system that is mounted read-only",
             "The file system may be damaged. dmesg shows the cause.", FailureHelp.RunChecks),
         ["no-memory"] = NoMemory,
