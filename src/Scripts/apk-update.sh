@@ -273,14 +273,14 @@ look_for_gaps() {
 }
 
 # A list that could not be fetched may hide updates: one failed repository fails the run. apk calls a directory that is
-# gone a warning and ends with 0.
+# gone a warning and ends with 0. Without --force-refresh, apk 2.14.9 and 2.14.10 keep any list that is less than four hours old.
 refresh_lists() {
     [ -s "$work/repositories" ] || fail no-repositories 'apk has no repository: pending updates are unknown.'
     if [ -n "$is_offline" ]; then
         described=1 # the run that downloaded has looked at their release
         return 0
     fi
-    with_lock end apk update || fail_because repository-unreachable
+    with_lock end apk --force-refresh update || fail_because repository-unreachable
     if grep -q '^WARNING: \|^ERROR: ' "$work/log"; then
         fail_because repository-unreachable
     fi

@@ -243,7 +243,7 @@ public sealed class ApkRecordedTests
             #http://127.0.0.1/alpine/v3.99/main
             @next http://127.0.0.1/alpine/v3.99/community
             """);
-        machine.Write("/rec/03", $"apk update\n0\n1 {description} [{address}]\n1 OK: 10 distinct packages available\n");
+        machine.Write("/rec/03", $"apk --force-refresh update\n0\n1 {description} [{address}]\n1 OK: 10 distinct packages available\n");
 
         var run = PatchRun.Of(await Start(machine, "--dry-run").End(), "apk");
 
@@ -327,7 +327,7 @@ public sealed class ApkRecordedTests
     [Long]
     [Theory]
     [InlineData("01", "apk info")]
-    [InlineData("03", "apk update")]
+    [InlineData("03", "apk --force-refresh update")]
     [InlineData("04", "apk upgrade --no-self-upgrade --simulate")]
     public async Task An_apk_that_is_killed_is_said_to_be(string number, string call)
     {
