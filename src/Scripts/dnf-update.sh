@@ -77,12 +77,13 @@ find_manager() {
 }
 
 # The manager with what every call has: no waiting for a lock that is not ours to bound, no repository left out in
-# silence (only dnf knows a default for that), no colours. planned_: a function that logged may call in a process of its own.
+# silence (only dnf knows a default for that), no colours (dnf 5 has --color only since 5.2.13).
+# planned_: a function that logged may call in a process of its own.
 planned_manager() {
     [ "$kind" != dnf5 ] || need_lock
     [ "$kind" = yum ] || set -- --setopt=skip_if_unavailable=0 "$@"
     [ -z "$is_offline" ] || set -- --cacheonly '--setopt=*.metadata_expire=-1' "$@"
-    exec setsid "$manager" --setopt=exit_on_lock=1 --setopt=*.skip_if_unavailable=0 --color=never "$@"
+    exec setsid "$manager" --setopt=exit_on_lock=1 --setopt=*.skip_if_unavailable=0 --setopt=color=never "$@"
 }
 
 # dnf 5 waits for its lock for as long as that takes, whatever it is asked: so it is not begun while another one has it.
@@ -365,7 +366,7 @@ find_autoremovals() {
 # Everything is fetched before anything is changed: a request to stop can be followed at once for the longer part.
 apply_plan() {
     lend_kept "$cache"
-    [ -n "$is_offline" ] || with_lock end planned_upgrade -y --downloadonly upgrade || fail_because repository-unreachable
+    [ -n "$is_offline" ] || with_lock end planned_upgrade -y upgrade --downloadonly || fail_because repository-unreachable
     with_lock wait planned_upgrade -y upgrade || { status=100; explain dnf-failed; return; }
     ! grep -qi 'scriptlet failed\|error in .*scriptlet' "$work/log" || warn_of_scripts
 }
@@ -380,7 +381,7 @@ download_plan() {
     added=$(size_after '^After this operation, ')
     ! grep -q '^After this operation, .* will be freed' "$work/log" || added=0
     need_room_for_download "$cache" "${to_download:-0}" "$added"
-    with_lock end planned_upgrade -y --downloadonly upgrade || fail_of_download repository-unreachable
+    with_lock end planned_upgrade -y upgrade --downloadonly || fail_of_download repository-unreachable
     take_from_cache "$cache"
 }
 

@@ -302,7 +302,8 @@ print_kernel_offers() {
     cat "$work/kernel-offers"
 }
 
-# Security advisories that name no CVE at all, as Fedora's, say nothing of holes: while one of them is pending, the holes are not known.
+# The vulnerabilities are unknown while security advisories are pending and none of them names a CVE. On Fedora they are always unknown,
+# because its advisories only refer to Bugzilla, where a title may name some of the CVEs or none.
 # shellcheck disable=SC2016 # awk's own text
 rpm_list='
     function maker_of(vendor) { vendor = tolower(vendor); sub(/[ ,].*/, "", vendor); return vendor == "opensuse" ? "suse" : vendor }
@@ -317,6 +318,7 @@ rpm_list='
         if (!($1 in highest) || compare($3, highest[$1] "") > 0) highest[$1] = $3
         if ($1 ~ /^kernel/ && $3 == running_version) runs[$1] = $3
         if ($1 == "glibc" || $1 ~ release_packages) own[maker_of($8)] = 1
+        if ($1 ~ /^fedora-release/) advised = ""
         source = $7; source_version = ""
         if (sub(/[.](no)?src[.]rpm$/, "", source) && match(source, /-[^-]+-[^-]+$/)) {
             source_version = substr($3, 1, index($3, ":")) substr(source, RSTART + 1); source = substr(source, 1, RSTART - 1)

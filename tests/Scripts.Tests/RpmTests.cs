@@ -96,6 +96,42 @@ public sealed class RpmTests(FamilyLab lab)
     }
 
     [Long]
+    [Theory]
+    [InlineData("dnf")]
+    [InlineData("dnf5")]
+    public async Task Dnf_installs_an_update_with_a_new_dependency_even_if_colors_are_forced(string family)
+    {
+        var container = await lab.Container(family);
+        await container.Run($"""
+            {Pack}
+            pack /srv/repo lab-web 2 'Requires: newlib' /usr/share/web; pack /srv/repo newlib 1 '' /usr/share/newlib
+            rm -r /srv/repo/repodata; createrepo_c -q /srv/repo; echo color=always >>/etc/dnf/dnf.conf
+            """);
+
+        var run = await container.Patch("--exclude", "lab-db,lab-slow,lab-tls");
+
+        Assert.Equal(["lab-web 1.18.0-1 2-1", "newlib - 1-1"], run.Succeeded().Changes);
+        Assert.Equal(["lab-db", "lab-slow", "lab-tls"], run.Document.Held.Select(held => held.Name));
+        Assert.DoesNotContain('\e', run.Log);
+    }
+
+    [Long]
+    [Fact] // Its advisories refer to Bugzilla, so dnf finds no CVE in them.
+    public async Task Fedora_has_security_updates_but_is_not_covered_for_vulnerabilities()
+    {
+        var container = await lab.Container("dnf5");
+        await container.Run($"{Pack}\npack /tmp/old fedora-release-common 43 '' /usr/share/fedora; rpm -i /tmp/old/*.rpm");
+        const string Bug = """<references><reference href="x" id="1" type="bugzilla" title="CVE-2026-12345 tls"/></references><pkglist>""";
+        await Advise(container, Patch("FEDORA-1", "security", "lab-tls-3.0.13").Replace("<pkglist>", Bug, StringComparison.Ordinal));
+
+        var before = (await container.Patch("--dry-run")).Succeeded();
+        var after = (await container.Patch()).Succeeded();
+
+        Assert.Contains("lab-tls security", before.Markings);
+        Assert.Equal((false, false), (before.List.System.HasAdvisories, after.List.System.HasAdvisories));
+    }
+
+    [Long]
     [Fact] // CentOS Stream with EPEL
     public async Task Advisories_of_another_repository_say_nothing_of_a_system_whose_own_has_none()
     {

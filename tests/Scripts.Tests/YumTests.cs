@@ -1,9 +1,9 @@
 namespace NannyOrleans.Scripts.Tests;
 
 /// <summary>
-/// The other managers of dnf's family. yum of release 8 and later is dnf by another name, and the real one runs here. yum 3 (release 7) and
-/// dnf 5 cannot be had where the tests run: they answer in the words of their sources (yum's cli.py, output.py and yumcommands.py at 3.4.3,
-/// dnf5's transaction_table.cpp and check-upgrade.cpp at 5.4), and fail on any call that was not foreseen. No such run is proof for the real one.
+/// The other managers of dnf's family. yum of release 8 and later is dnf by another name, and the real one runs here.
+/// yum 3 (release 7) is a stand-in that prints what its source does (cli.py, output.py and yumcommands.py at 3.4.3), and fails on any
+/// unexpected call. A similar stand-in covers dnf 5 in the usual run, because only long runs have the real one.
 /// </summary>
 [Collection(nameof(FamilyLab))] // they share its containers, and each test begins by resetting its own
 public sealed class YumTests(FamilyLab lab)
@@ -77,10 +77,10 @@ public sealed class YumTests(FamilyLab lab)
         container.Run($"mkdir -p {directory}; cp /srv/repo/repodata/repomd.xml {directory}; touch {directory}/{stamp}");
 
     private static Task<string> Fake(FamilyContainer container, string name, string script) => container.Run(
-        $"rm -f /usr/bin/dnf /usr/bin/yum\ncat >/usr/bin/{name} <<'END'\n#!/bin/sh\n{script.ReplaceLineEndings("\n")}\necho \"Error: not foreseen: $*\" >&2\nexit 1\nEND\nchmod 755 /usr/bin/{name}");
+        $"rm -f /usr/bin/dnf /usr/bin/dnf5 /usr/bin/yum\ncat >/usr/bin/{name} <<'END'\n#!/bin/sh\n{script.ReplaceLineEndings("\n")}\necho \"Error: not foreseen: $*\" >&2\nexit 1\nEND\nchmod 755 /usr/bin/{name}");
 
     private const string Yum3 = """
-        fixed='--setopt=exit_on_lock=1 --setopt=*.skip_if_unavailable=0 --color=never'
+        fixed='--setopt=exit_on_lock=1 --setopt=*.skip_if_unavailable=0 --setopt=color=never'
         if [ "$*" != --version ] && [ -e /locked ]; then cat /locked >&2; exit 1; fi
         case "$*" in
             --version) printf '3.4.3\n  Installed: rpm-4.11.3-45.el7.x86_64 at 2020-01-01 00:00\n'; exit ;;
@@ -134,7 +134,7 @@ public sealed class YumTests(FamilyLab lab)
         """;
 
     private const string Dnf5 = """
-        fixed='--setopt=exit_on_lock=1 --setopt=*.skip_if_unavailable=0 --color=never --setopt=skip_if_unavailable=0'
+        fixed='--setopt=exit_on_lock=1 --setopt=*.skip_if_unavailable=0 --setopt=color=never --setopt=skip_if_unavailable=0'
         case "$*" in
             --version) printf 'dnf5 version 5.4.4.0\ndnf5 plugin API version 2.0\n'; exit ;;
             "$fixed -q repolist") printf 'repo id repo name\nlab     Lab\n'; exit ;;

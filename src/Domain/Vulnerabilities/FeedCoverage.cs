@@ -30,11 +30,8 @@ public sealed record FeedCoverage(string Name, string? Key, DateTimeOffset? Data
     {
         var name = NameOf(system);
         var key = KeyOf(system);
-        if (key is null && !(system.HasAdvisories && system.Family is PlatformFamily.Rhel or PlatformFamily.Suse))
+        if (key is null && ExplainMissingAdvisories(system, name) is { } reason)
         {
-            var reason = system.Family is PlatformFamily.Rhel or PlatformFamily.Suse
-                ? $"The repositories of {name} have no advisories, or they could not be read."
-                : $"NannyOrleans has no advisories for {name}.";
             return new(name, null, null, new(DoubtKind.NotCovered, $"{reason} Install all its updates regularly."));
         }
 
@@ -95,6 +92,22 @@ public sealed record FeedCoverage(string Name, string? Key, DateTimeOffset? Data
         FeedName.Exploited => "CISA's list of exploited vulnerabilities",
         _ => $"the advisories {feed}",
     };
+
+    // For a system without a feed. Null when the advisories in its own repositories cover it.
+    private static string? ExplainMissingAdvisories(PackageSystem system, string name)
+    {
+        if (system.Family is not (PlatformFamily.Rhel or PlatformFamily.Suse))
+        {
+            return $"NannyOrleans has no advisories for {name}.";
+        }
+
+        if (system.Id is "fedora")
+        {
+            return $"The advisories of {name} mark security updates, but do not list CVEs.";
+        }
+
+        return system.HasAdvisories ? null : $"The repositories of {name} have no advisories, or they could not be read.";
+    }
 
     // Edge has the number of the next release, with a suffix such as _alpha20260108.
     private static string? AlpineBranch(PackageSystem system) =>

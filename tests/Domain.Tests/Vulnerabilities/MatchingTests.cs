@@ -314,6 +314,17 @@ public sealed class MatchingTests
         Assert.Equal((FacetState.Unknown, FacetCode.NotCovered), (Judged().State, Judged().Code));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)] // as earlier releases stored it
+    public void Fedora_is_not_covered(bool hasAdvisories)
+    {
+        Install(new(PlatformFamily.Rhel, "fedora", "43", null, hasAdvisories), Package("openssl-libs"));
+
+        Assert.Equal((FacetState.Unknown, FacetCode.NotCovered), (Judged().State, Judged().Code));
+        Assert.Contains("do not list CVEs", Judged().Reason, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Alpine_is_clean_only_of_what_it_has_fixed()
     {
