@@ -9,7 +9,7 @@
 # So many days after its build, an image counts as one that its makers keep. Debian's images and PostgreSQL are rebuilt well within that.
 tags_kept_days=180
 tags_page_size=1000
-tags_most_pages=50
+tags_limit=50000 # for each image. Registries choose their own page size: Quay sends 100 tags at a time
 tags_most_seconds=240 # for all lists of a run. An automatic check may take 600
 
 # parse(tag) is true for a version, and sets its parts. In "amd64-v1.2.3-rc1-alpine3.20-r5":
@@ -119,18 +119,17 @@ tags_ask_place() {
 
 # True when the list was read as far as it matters.
 tags_read_list() {
-    tags_newest='' tags_in_line='' tags_kept='' tags_distance='' tags_has_own='' tags_page=0
+    tags_newest='' tags_in_line='' tags_kept='' tags_distance='' tags_has_own='' tags_count=0
     : >"$reg_work/versions"
     tags_url=$reg_base/v2/$reg_path/tags/list tags_query=n=$tags_page_size tags_sent=$reg_authorization
     while [ -n "$tags_query" ]; do
-        tags_page=$((tags_page + 1))
         tags_read_page || return
         tags_compare >"$reg_work/compared"
         IFS='|' read -r tags_newest tags_in_line tags_distance tags_is_line <"$reg_work/compared"
 
         # A tag such as 16 follows its line, and gets the fixes of 16.x while it is built.
         if [ -n "$tags_is_line" ] && [ -n "$tags_is_recent" ]; then tags_kept=kept; fi
-        [ -z "$tags_kept" ] || [ "$tags_page" -lt 3 ] || return 0
+        [ -z "$tags_kept" ] || [ "$tags_count" -lt $((3 * tags_page_size)) ] || return 0
 
         # GitHub lists the oldest first, and some images have 200,000 tags there. What was pushed before this tag can be left out.
         if [ -n "$tags_query" ] && [ -z "$tags_has_own" ] && [ "$reg_at" = "${tags_in_order_of_push:-https://ghcr.io}" ]; then
@@ -145,7 +144,7 @@ tags_read_list() {
 tags_read_page() {
     seconds
     tags_began=$now
-    if [ "$tags_page" -gt "$tags_most_pages" ] || [ "${tags_seconds:=0}" -ge "$tags_most_seconds" ] || [ -n "$stopping" ]; then
+    if [ "$tags_count" -ge "$tags_limit" ] || [ "${tags_seconds:=0}" -ge "$tags_most_seconds" ] || [ -n "$stopping" ]; then
         registry_says unknown "$reg_server has more tags of $reg_path than a check can read. Look for a higher version yourself."
         return
     fi
@@ -167,6 +166,8 @@ tags_read_page() {
     [ "$1" = 0 ] || return 1
 
     registry_json <"$reg_work/body" | awk -F '\t' '$1 == "tags" && NF == 3 { print $3 }' >"$reg_work/page"
+    tags_on_page=$(wc -l <"$reg_work/page")
+    tags_count=$((tags_count + (tags_on_page > 50 ? tags_on_page : 50))) # so that endless empty pages reach the limit too
     ! grep -qxF -- "$reg_tag" "$reg_work/page" || tags_has_own=yes
     tags_filter <"$reg_work/page" >>"$reg_work/versions"
 
@@ -175,7 +176,7 @@ tags_read_page() {
     tags_query=
     case $reg_link in
         *\?*) tags_query=${reg_link#*\?} ;;
-        '') [ "$(wc -l <"$reg_work/page")" -ne "$tags_page_size" ] || tags_query="n=$tags_page_size&last=$(tail -n 1 "$reg_work/page")" ;;
+        '') [ "$tags_on_page" -ne "$tags_page_size" ] || tags_query="n=$tags_page_size&last=$(tail -n 1 "$reg_work/page")" ;;
         *) tags_query=' ' ;;
     esac
     registry_is_address "$tags_url?$tags_query" || registry_says unknown "$reg_server names a page of tags that can't be read."

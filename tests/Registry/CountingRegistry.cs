@@ -45,6 +45,9 @@ internal sealed class CountingRegistry : IDisposable
     /// <summary>The tags that each image has, in the order in which they are listed.</summary>
     public IReadOnlyList<string> Tags { get; set; } = ["1"];
 
+    /// <summary>The most tags in one page, however many the client asks for. Quay's limit is 100.</summary>
+    public int MaxPageSize { get; set; } = int.MaxValue;
+
     /// <summary>Answers in the place of the registry; null leaves a request to it.</summary>
     public Func<RegistryRequest, RegistryAnswer?> Instead { get; set; } = _ => null;
 
@@ -201,7 +204,7 @@ internal sealed class CountingRegistry : IDisposable
         var parts = request.Path.Split('?');
         var query = HttpUtility.ParseQueryString(parts[1]);
         var rest = query["last"] is { } last ? Tags.SkipWhile(tag => tag != last).Skip(1) : Tags;
-        string[] tags = [.. rest.Take(int.Parse(query["n"]!, CultureInfo.InvariantCulture))];
+        string[] tags = [.. rest.Take(int.Parse(query["n"]!, CultureInfo.InvariantCulture)).Take(MaxPageSize)];
         var isLast = tags is [] || tags[^1] == Tags[^1];
         string[] headers = isLast ? [] : [$"Link: <{parts[0]}?last={tags[^1]}&n={query["n"]}>; rel=\"next\""];
         return new(200, JsonSerializer.Serialize(new { tags }), headers);

@@ -124,6 +124,28 @@ public sealed class ImageTagTests : IDisposable
 
     [Fact]
     [Long]
+    public async Task A_registry_with_small_pages_is_read_beyond_its_fiftieth_page()
+    {
+        using var machine = new ImageMachine(registry);
+        registry.MaxPageSize = 100;
+        registry.Tags = ["v3.0.0", .. Builds(5100), "v3.1.0"];
+
+        Assert.Equal(["v3.1.0"], (await machine.Check([Running("v3.0.0")])).NewerTags);
+    }
+
+    [Fact]
+    [Long]
+    public async Task Endless_empty_pages_count_towards_the_limit()
+    {
+        using var machine = new ImageMachine(registry);
+        registry.Instead = request => request.IsForTags ? new(200, """{"tags": []}""", ["Link: </?last=1>; rel=\"next\""]) : null;
+
+        Assert.Equal(["unknown"], (await machine.Check([Running("v3.0.0")], before: "tags_limit=200")).States);
+        Assert.Equal(4, Pages());
+    }
+
+    [Fact]
+    [Long]
     public async Task What_a_mirror_does_not_list_is_asked_of_the_registry()
     {
         using var mirror = new CountingRegistry(withTls: true);
