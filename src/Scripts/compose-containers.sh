@@ -44,7 +44,8 @@ container_format() {
     printf '%s' '{{with .Config.Healthcheck}}{{.StartPeriod.Seconds}} {{.Interval.Seconds}}{{end}}' \
         '{{range $key, $value := .Config.Labels}}{{if eq $key'
     printf ' "%s"' com.docker.swarm.service.name io.kubernetes.pod.name coolify.managed supervisor_managed wud.watch \
-        com.centurylinklabs.watchtower com.centurylinklabs.watchtower.enable com.centurylinklabs.watchtower.monitor-only
+        com.centurylinklabs.watchtower com.centurylinklabs.watchtower.enable com.centurylinklabs.watchtower.monitor-only \
+        com.centurylinklabs.watchtower.scope
     printf '}}\t%s' '{{printf "%q" (print $key "=" $value)}}{{end}}{{end}}'
 }
 
@@ -111,31 +112,91 @@ list_containers() {
     need_room
 }
 
-# Writes updaters: "Watchtower" or "WUD" for each one that runs and installs, and "Watchtower-by-label" for one that waits for its label.
-# Their other options are not read: an owner decides only who installs, and two that install would get in each other's way.
+# Writes updaters: a line for each running Watchtower or WUD that installs by itself, with the containers that it covers. Its fields are
+# the kind, 1 if containers need a label, the scope, the names that it is limited to, and the names that it skips.
 list_updaters() {
     awk -F '\t' "$container_fields"'
         !container() || status != "running" { next }
         label["com.centurylinklabs.watchtower"] == "true" || reference ~ /(^|\/)watchtower([:@]|$)/ { print id, "Watchtower" }
         reference ~ /(getwud\/wud|whats-up-docker)([:@]|$)/ { print id, "WUD" }' "$work/containers" >"$work/updater-ids"
     while read -r updater kind; do
-        said=$(engine_says container inspect --format '{{range .Args}}{{println .}}{{end}}{{range .Config.Env}}{{println .}}{{end}}' \
-            "$updater") || fail_of_engine
-        if [ "$kind" = WUD ]; then
-            if has_said 'WUD_TRIGGER_DOCKER.*'; then echo WUD; fi
-        elif ! has_said '(-m|--monitor-only|WATCHTOWER_MONITOR_ONLY)(=(1|t|true))?'; then
-            if has_said '(-e|--label-enable|WATCHTOWER_LABEL_ENABLE)(=(1|t|true))?'; then echo Watchtower-by-label; else echo Watchtower; fi
-        fi
+        # The arguments come last, because they override the variables.
+        said=$(engine_says container inspect --format \
+            '{{range .Config.Env}}{{printf "variable %q\n" .}}{{end}}{{range .Args}}{{printf "argument %q\n" .}}{{end}}' "$updater") \
+            || fail_of_engine
+        if [ "$kind" = WUD ]; then reader=$wud_reader; else reader=$watchtower_reader; fi
+        printf '%s\n' "$said" | awk -v OFS='\t' "$switch_function$setting_reader$reader" \
+            2>"$errors" || fail_to_write 'the list of other updaters'
     done <"$work/updater-ids" >"$work/updaters"
 }
 
-has_said() { printf '%s\n' "$said" | grep -qixE -e "$1"; }
+switch_function='function is_on(value) { return tolower(value) ~ /^(1|t|true)$/ }'
+
+# Sets word to a variable or an argument of an updater, and key and value to its two sides.
+# shellcheck disable=SC2016 # awk's own text
+setting_reader='
+    {
+        key = value = word = substr($0, 11, length($0) - 11)
+        sub(/=.*/, "", key)
+        has_value = sub(/^[^=]*=/, "", value)
+    }
+'
+
+# In doubt a container is left to Watchtower, because two updaters would get in each other's way. So a pattern among the names covers all
+# containers, and the word after an unknown option may extend a list of names but never starts one.
+watchtower_reader='
+    function set_option(name, text) {
+        if (name ~ /^(-e|--label-enable)$/) needs_label = is_on(text)
+        if (name ~ /^(-m|--monitor-only)$/) only_monitors = is_on(text)
+        if (name == "--scope") scope = text
+        if (name ~ /^(-x|--disable-containers)$/) { gsub(/,/, " ", text); skipped[source] = skipped[source] " " text " " }
+    }
+    { source = /^variable/ ? "variable" : "argument" }
+    source == "variable" {
+        if (sub(/^WATCHTOWER_/, "--", key)) { gsub(/_/, "-", key); set_option(tolower(key), value) }
+        next
+    }
+    word ~ /^-/ {
+        is_switch = key ~ /^(-[cdemvRS]+|--(cleanup|debug|trace|label-.*|monitor-only|no-.*|include-.*|re(move|vive)-.*|rolling-restart))$/
+        option = has_value || is_switch ? "" : key
+        if (option == "") set_option(key, has_value ? value : "true")
+        next
+    }
+    option != "" { set_option(option, word); option = ""; names = names " " word " "; next }
+    word ~ /[^A-Za-z0-9_.-]/ { has_pattern = 1 }
+    word != "" { names = names " " word " "; has_names = 1 }
+    END {
+        if (!has_names || has_pattern) names = ""
+        if (!only_monitors) print "Watchtower", needs_label + 0, scope, names, skipped[("argument" in skipped) ? "argument" : "variable"]
+    }
+'
+
+# WUD installs only through a Docker trigger that is neither manual nor a dry run.
+wud_reader='
+    { key = toupper(key); split(key, piece, "_") }
+    key ~ /^WUD_TRIGGER_DOCKER(COMPOSE)?_/ {
+        is_idle[piece[3], piece[4]] += (key ~ /_AUTO$/ && !is_on(value)) || (key ~ /_DRYRUN$/ && is_on(value))
+    }
+    key ~ /^WUD_WATCHER_/ { is_by_label[piece[3]] += key ~ /_WATCHBYDEFAULT$/ && !is_on(value); needs_label = 1 }
+    END {
+        for (watcher in is_by_label) if (!is_by_label[watcher]) needs_label = 0
+        for (trigger in is_idle) if (!is_idle[trigger]) installs = 1
+        if (installs) print "WUD", needs_label + 0
+    }
+'
 
 # Functions for awk. owner() says who else updates the container that was read last, if anybody may.
-owner_functions='
-    function is_on(value) { return tolower(value) ~ /^(1|t|true)$/ }
-    function is_off(key) { return label[key] != "" && !is_on(label[key] "") }
-    function owner() {
+owner_functions=$switch_function'
+    function is_enabled(key, needs_label) { return label[key] == "" ? needs_label != 1 : is_on(label[key] "") }
+    function watchtower_updates(setting,   prefix, scope) {
+        prefix = "com.centurylinklabs.watchtower."
+        scope = label[prefix "scope"] == "" ? "none" : label[prefix "scope"] ""
+        if (!is_enabled(prefix "enable", setting[2] + 0) || is_on(label[prefix "monitor-only"] "")) return 0
+        if (setting[3] != "" && setting[3] != scope) return 0
+        if (setting[4] != "" && !index(setting[4], " " own_name " ")) return 0
+        return !index(setting[5], " " own_name " ")
+    }
+    function owner(   i, setting) {
         if ("com.docker.swarm.service.name" in label) return "Swarm"
         if ("io.kubernetes.pod.name" in label) return "Kubernetes"
         if ("coolify.managed" in label) return "Coolify"
@@ -143,10 +204,11 @@ owner_functions='
         if (reference ~ /(^|\/)nextcloud(-releases)?\/(all-in-one|aio-)/ && (!in_project || reference ~ /all-in-one/)) {
             return "Nextcloud AIO"
         }
-        enable = "com.centurylinklabs.watchtower.enable"
-        is_watched = (("Watchtower" in updaters) && !is_off(enable)) || (("Watchtower-by-label" in updaters) && is_on(label[enable] ""))
-        if (is_watched && !is_on(label["com.centurylinklabs.watchtower.monitor-only"] "")) return "Watchtower"
-        if (("WUD" in updaters) && !is_off("wud.watch")) return "WUD"
+        for (i = 1; i in updaters; i++) {
+            split(updaters[i], setting, "\t")
+            if (setting[1] == "Watchtower" && watchtower_updates(setting)) return "Watchtower"
+            if (setting[1] == "WUD" && is_enabled("wud.watch", setting[2] + 0)) return "WUD"
+        }
         return ""
     }
 '
@@ -155,7 +217,7 @@ owner_functions='
 list_services() {
     list_updaters
     awk -F '\t' -v OFS="$unit" "$container_fields$owner_functions"'
-        part == "updaters" { updaters[$1] = 1; next }
+        part == "updaters" { updaters[FNR] = $0; next }
         !container() { next }
         { scale[item]++ }
         !runs { idle[item] = idle[item] " " number; next }

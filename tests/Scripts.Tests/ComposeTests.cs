@@ -80,12 +80,14 @@ public sealed partial class ComposeTests : IDisposable
     [InlineData("containrrr/watchtower", "--label-enable", "", null, Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("containrrr/watchtower", "--label-enable", "com.centurylinklabs.watchtower.enable=true", "other-updater",
         Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("containrrr/watchtower", "WATCHTOWER_SCOPE=other", "", null)]
     [InlineData("getwud/wud:8", "WUD_TRIGGER_NTFY_A_TOPIC=a", "", null)]
     [InlineData("getwud/wud:8", "WUD_TRIGGER_DOCKER_A_PRUNE=true", "", "other-updater", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("getwud/wud:8", "WUD_TRIGGER_DOCKER_A_PRUNE=true", "wud.watch=false", null, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task Another_updater_decides_only_who_installs(string updater, string option, string label, string? leftAlone)
     {
-        Write("updater", option);
+        var words = option.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        Write("updater", string.Concat(words.Select(word => $"{(word.StartsWith('W') ? "variable" : "argument")} \"{word}\"\n")));
         Write("containers", Container("web", label: label) + Container("tower", hash: "", image: updater));
 
         var document = await Run(AptDownloadTests.ForWindow, "--dry-run");
@@ -95,6 +97,38 @@ public sealed partial class ComposeTests : IDisposable
         Assert.Equal(leftAlone is not null, document["kept_back"]!.AsArray().Any(name => (string?)name is Web));
         Assert.Equal(leftAlone is null, Calls().Contains("pull "));
     }
+
+    [Long]
+    [Theory]
+    [InlineData("--scope a", "a", true)]
+    [InlineData("--scope=a", "b", false)]
+    [InlineData("--scope none", "", true)]
+    [InlineData("--scope none", "a", false)]
+    [InlineData("WATCHTOWER_SCOPE=", "a", true)]
+    [InlineData("WATCHTOWER_SCOPE=a --scope b", "b", true)]
+    [InlineData("--cleanup other", "", false)]
+    [InlineData("--cleanup shop-web other", "", true)]
+    [InlineData("other shop-(web|db)", "", true)]
+    [InlineData("--notifications shop-tower -i 30", "", true)]
+    [InlineData("--unknown-switch shop-web other", "", true)]
+    [InlineData("-x shop-web -x other", "", false)]
+    [InlineData("WATCHTOWER_DISABLE_CONTAINERS=other,shop-web", "", false)]
+    [InlineData("WATCHTOWER_DISABLE_CONTAINERS=shop-web-2", "", true)]
+    public Task Watchtower_is_left_only_the_containers_that_it_updates(string options, string scope, bool isLeft) =>
+        Another_updater_decides_only_who_installs(
+            "containrrr/watchtower", options, $"com.centurylinklabs.watchtower.scope={scope}", isLeft ? "other-updater" : null);
+
+    [Long]
+    [Theory]
+    [InlineData("WUD_TRIGGER_DOCKER_A_AUTO=false", "", false)]
+    [InlineData("WUD_TRIGGER_DOCKER_A_DRYRUN=true", "", false)]
+    [InlineData("WUD_TRIGGER_DOCKERCOMPOSE_A_AUTO=false", "", true)] // another trigger
+    [InlineData("WUD_WATCHER_LOCAL_WATCHBYDEFAULT=false", "", false)]
+    [InlineData("WUD_WATCHER_LOCAL_WATCHBYDEFAULT=false", "wud.watch=true", true)]
+    [InlineData("WUD_WATCHER_FAR_WATCHBYDEFAULT=false WUD_WATCHER_LOCAL_CRON=x", "", true)]
+    public Task WUD_is_left_only_the_containers_that_it_updates(string options, string label, bool isLeft) =>
+        Another_updater_decides_only_who_installs(
+            "getwud/wud:8", $"{options} WUD_TRIGGER_DOCKER_A_PRUNE=true node index", label, isLeft ? "other-updater" : null);
 
     [Fact]
     public async Task An_installation_that_names_what_Watchtower_updates_leaves_it_alone_and_succeeds()
