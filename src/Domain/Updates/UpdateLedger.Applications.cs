@@ -145,7 +145,10 @@ public static partial class UpdateLedger
             && !string.IsNullOrWhiteSpace(hold.Reason)
             && !hold.Id.StartsWith("group:", StringComparison.Ordinal) // the server writes its reason
             && HoldChecks.Covers(hold.PackageNames.Where(name => SourceName.IsPrefixOf(ended.Source, name)), item.Name));
-        var canBeAccepted = item is { IsUnknown: true, WasNewer: false } or { HasOldTag: true };
+
+        // A rate limit is temporary and may hide a new build, so the image stays unknown and is checked again.
+        var cannotBeCompared = item.IsUnknown && !item.WasNewer && item.State is not ApplicationState.RateLimited;
+        var canBeAccepted = cannotBeCompared || item.HasOldTag;
         var longest = canBeAccepted ? accepting.MaxBy(hold => hold.ExpiresAt ?? DateTimeOffset.MaxValue) : null;
         return item with { Held = holds is not [], Accepted = Cut(longest?.Reason, LongestAcceptance), AcceptedUntil = longest?.ExpiresAt };
     }

@@ -71,13 +71,13 @@ public sealed class ApplicationFacetTests
     }
 
     [Theory]
-    [InlineData(ApplicationState.Unauthorized)]
-    [InlineData(ApplicationState.RateLimited)]
-    [InlineData(ApplicationState.NoAnswer)]
-    public void Whatever_its_registry_says_a_hold_accepts_an_image_unless_a_newer_one_is_known(ApplicationState state)
+    [InlineData(ApplicationState.Unauthorized, FacetState.Fine)]
+    [InlineData(ApplicationState.RateLimited, FacetState.Unknown)]
+    [InlineData(ApplicationState.NoAnswer, FacetState.Fine)]
+    public void A_hold_accepts_an_unchecked_image_unless_it_is_rate_limited_or_known_to_be_old(ApplicationState state, FacetState expected)
     {
         Take(Sees("compose"), Held(Web with { State = state }));
-        Assert.Equal(FacetState.Fine, Judged().State);
+        Assert.Equal(expected, Judged().State);
 
         Take(Held(Web with { State = ApplicationState.Newer, Newest = "2" }));
         Take(Held(Web with { State = state }));
