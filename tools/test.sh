@@ -11,6 +11,8 @@ early_projects=(Architecture Protocol Grains Domain Scenarios)
 # Those that have quick tests, in the order of --quick, and the one that has long tests alone.
 quick_projects=(Scenarios Grains Agent Silo Domain Api Protocol Architecture Lab)
 long_project=Chaos
+# A long run repeats the script tests with each awk: see run_tests.
+awk_runs=(Scripts-gawk Scripts-mawk Scripts-busybox)
 results=artifacts/tests
 
 test_command() {
@@ -31,6 +33,7 @@ test_command() {
     if [[ $size != long ]]; then keep_files_in_memory; fi
 
     build_tests
+    if [[ $size == long ]] && has Scripts; then projects+=("${awk_runs[@]}") queue+=("${awk_runs[@]}"); fi
     run_row "${early_projects[@]}" &
     local early=$! first second project
     prepare_programs
@@ -141,6 +144,7 @@ build_tests() {
     if has EndToEnd || { has Lab && [[ $size == long ]]; }; then systems+=(ceph); fi
     if has EndToEnd && [[ $size == long ]]; then systems+=(services debian12-services template); fi
     if has Scripts; then systems+=(bookworm); fi
+    if has Scripts && [[ $size == long ]]; then systems+=(dnf5 awks); fi
     if needs_thin_pool; then systems+=(thin-pool zfs guest-agent); fi
     if [[ ${#systems[@]} -gt 0 ]]; then
         find_lab
@@ -215,11 +219,16 @@ run_row() {
 
 # Runs the tests of one project, built already. NAME.log says what came of each, and in a long run NAME.total how many there are.
 run_tests() {
-    local program=tests/$1.Tests/bin/Release/net10.0/NannyOrleans.$1.Tests files=$results/$1 chosen=() limit=1200
+    local program=tests/${1%-*}.Tests/bin/Release/net10.0/NannyOrleans.${1%-*}.Tests files=$results/$1 chosen=() limit=1200
     case $size in
         quick) chosen=(--filter-not-trait Size=Long Size=NotQuick) ;;
         usual) chosen=(--filter-not-trait Size=Long) ;;
         long) limit=14400 ;;
+    esac
+    # gawk and dnf 5 are Fedora's tools. The plain run already has the long tests of apt with mawk, and those of apk with BusyBox.
+    case $1 in
+        Scripts-gawk) export NANNY_TEST_AWK=gawk NANNY_TEST_DNF=5 ;;
+        Scripts-*) export NANNY_TEST_AWK=${1#*-}; chosen=(--filter-not-trait Size=Long) ;;
     esac
     # The long tests of EndToEnd boot dozens of containers. With four labs at a time, waits reach their limits on two cores.
     if [[ $size == long && $1 == EndToEnd ]]; then chosen+=(--max-threads 2); fi

@@ -115,7 +115,8 @@ origin_functions='
     function words_of(version) { sub(/.*-/, "", version); gsub(/[^A-Za-z]+/, " ", version); return version }
     # A word that the distribution has in its next version too is its own.
     function has_own_words(name, version) {
-        return (name in newer_own) && words_of(version) == words_of(newer_own[name] "") && release_in(version) == release_in(newer_own[name] "")
+        return (name in newer_own) && words_of(version) == words_of(newer_own[name] "") \
+            && release_in(version) == release_in(newer_own[name] "")
     }
     function series_of(version) { return match(version, /^[0-9]+[.][0-9]+/) ? substr(version, 1, RLENGTH) : version }
     function upstream_series(version) { sub(/^[0-9]+:/, "", version); return series_of(version) }

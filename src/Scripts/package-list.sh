@@ -78,8 +78,8 @@ list_text='
     FILENAME ~ /\/after$/ { if (has_files($4)) missing[$1, $3] = 1; next }
     !begun++ {
         read_system()
-        put("packages-1\t" family "\t" ($0 == "a") "\t" (os["ID"] == "" ? "linux" : plain(os["ID"] "")) "\t" plain(os["VERSION_ID"] "") "\t" \
-            plain(os["VERSION_CODENAME"] ""))
+        put("packages-1\t" family "\t" ($0 == "a") "\t" (os["ID"] == "" ? "linux" : plain(os["ID"] "")) "\t" \
+            plain(os["VERSION_ID"] "") "\t" plain(os["VERSION_CODENAME"] ""))
     }
     $1 == "f" && $2 != "" && $3 != "" && $5 ~ /^CVE-[0-9][0-9][0-9][0-9]-[0-9][0-9][0-9][0-9]+$/ {
         key = "f\t" plain($2) "\t" plain($3) "\t" plain($4)

@@ -193,7 +193,9 @@ source_rewriter='
             if (!is_enabled || field[i] != "suites") continue
             result[i] = label[i] moved_words(value["uris"] "", substr(line[i], length(label[i]) + 1))
         }
-        for (i = 1; i <= count; i++) put(line[i] "", field[i] == "components" ? with_firmware(line[i] "", value["components"] "") : result[i] "")
+        for (i = 1; i <= count; i++) {
+            put(line[i] "", field[i] == "components" ? with_firmware(line[i] "", value["components"] "") : result[i] "")
+        }
         count = 0
     }
     function setting(text,   head, name) {

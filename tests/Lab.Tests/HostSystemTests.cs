@@ -156,7 +156,7 @@ public sealed class HostSystemTests
     }
 
     [Theory]
-    [InlineData("guest 300 lxc pve1 on x-01 family=apk", "family= takes one of apt dnf zypper pacman")]
+    [InlineData("guest 300 lxc pve1 on x-01 family=apk", "family= takes one of apt dnf dnf5 zypper pacman")]
     [InlineData("guest 300 lxc pve1 on x-01 dnf", "family= takes one of")]
     public void A_family_that_is_not_in_the_lab_is_refused_by_name(string line, string says) =>
         Assert.Contains(says, Assert.Throws<LabFailure>(() => LabPlan.Parse(line)).Message, StringComparison.Ordinal);
