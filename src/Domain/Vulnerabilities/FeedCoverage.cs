@@ -30,9 +30,9 @@ public sealed record FeedCoverage(string Name, string? Key, DateTimeOffset? Data
     {
         var name = NameOf(system);
         var key = KeyOf(system);
-        if (key is null && ExplainMissingAdvisories(system, name) is { } reason)
+        if (key is null && ExplainMissingAdvisories(system, name) is { } missing)
         {
-            return new(name, null, null, new(DoubtKind.NotCovered, $"{reason} Install all its updates regularly."));
+            return new(name, null, null, new(DoubtKind.NotCovered, $"{missing} Install all its updates regularly."));
         }
 
         var own = FeedsOf(system);
