@@ -26,7 +26,7 @@ internal static class ScriptFunctions
         var whole = Encoding.UTF8.GetString(ScriptCatalogue.Find(script)!.Content.Span);
         var functions = whole[..whole.LastIndexOf("{ main ", StringComparison.Ordinal)];
         var end = await Cli.Wrap("unshare").WithArguments(["--mount", "--propagation", "private", "sh", "-ec", Enter, "sh", host.Directory])
-            .WithStandardInputPipe(PipeSource.FromString($"{functions}\nset -f\nwork=/work\n{{\n{commands}\n}} </dev/null\n"))
+            .WithStandardInputPipe(PipeSource.FromString($"{functions}\nset -f\nwork=/work errors=/work/errors\n{{\n{commands}\n}} </dev/null\n"))
             .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync();
         Assert.True(end.ExitCode is 0, end.StandardOutput + end.StandardError);
         return end.StandardOutput.TrimEnd('\n');
