@@ -8,7 +8,7 @@ steps="$steps|warning: .* (created|saved) as |.* [kmg]?b/s [|])"
 marks='^(error|problem( [0-9]+)?:|failed|curl error|warning: )|^(cannot|could not)'
 causes="lock-timeout is locked by|currently holding the|another copy is running|failed to obtain .*lock|lock .*held by
 no-space needs .* (more space|on the .* filesystem)|more space needed|at least .* (more )?space
-no-repositories no enabled repos
+no-repositories no enabled repos|no matching repositories for [*]
 clock certificate is not yet valid|certificate has expired|created .* seconds? in the future
 ${rpm_causes}repository-inconsistent checksum (doesn't|does not|mismatch)|incorrect checksum|metadata file does not match
 repository-unreachable failed to download|cannot download|cannot retrieve|errors during downloading|curl error|no more mirrors|repomd
@@ -30,6 +30,8 @@ main() {
     [ -z "$security_only" ] || need_advisories
     find_pending
     look_for_gaps
+    find_fixes
+    security_filter=--security
     unwanted=
     chosen=
     lenient=
@@ -37,7 +39,6 @@ main() {
     [ -z "$only" ] || choose_named
     if [ -z "$only" ] || [ -n "$chosen" ]; then make_plan; else : >"$work/replaced"; fi
     warn_of_idle_names
-    find_fixes
     excluded_of "$work/all" >"$work/excluded"
     judge_updates
     refuse_removals
@@ -96,7 +97,9 @@ need_lock() {
 # The same, with what is excluded and with what is asked for.
 planned_upgrade() {
     [ -z "$exclusions" ] || set -- "--exclude=$exclusions" "$@"
-    [ -z "$security_only" ] || set -- "$@" --security
+    [ -z "$security_only" ] || set -- "$@" "$security_filter"
+    # Otherwise dnf 5 fails if a named package has no security update.
+    [ -z "$only" ] || [ "$kind" != dnf5 ] || set -- --setopt=skip_unavailable=1 "$@"
     [ -z "$only" ] || [ "$kind" = yum ] || set -- --setopt=install_weak_deps=0 "$@"
     # shellcheck disable=SC2086 # options and names without blanks
     planned_manager $lenient $unwanted "$@" $chosen
@@ -122,6 +125,18 @@ pin_versions() {
         !($1 in wanted) { next }
         pass == 2 { if ($2 == wanted[$1]) offered[$1] = 1; next }
         $1 in offered && $2 != wanted[$1] { print "--exclude=" $1 "-" $2 }' "$work/wanted" "$work/log" "$work/log")
+    if [ "$kind" = dnf5 ] && [ -n "$security_only" ] && [ -n "$unwanted" ]; then choose_tested_advisories; fi
+}
+
+# With --security, dnf 5 considers only a package's newest advisory, and skips the package if that version is excluded. So this names the
+# advisories that the wanted versions can satisfy. The log still has the offered versions.
+choose_tested_advisories() {
+    advisory_ids=$(awk "$version_functions"'
+        FILENAME ~ /\/wanted$/ { wanted[$1] = $2 ""; next }
+        FILENAME ~ /\/log$/ { if (($1 in wanted) && $2 == wanted[$1]) is_pinned[$1] = 1; next }
+        ($1 in is_pinned) && compare($2, wanted[$1] "") > 0 { next }
+        !seen[$3]++ { printf "%s,", $3 }' "$work/wanted" "$work/log" "$work/fixes" 2>"$errors") || fail_to_write 'the plan'
+    [ -z "$advisory_ids" ] || security_filter=--advisories=${advisory_ids%,}
 }
 
 lock_is_taken() { grep -qi 'is locked by\|Another app is currently holding\|another copy is running\|Failed to obtain .*lock\|lock .*held by' "$work/log"; }
@@ -138,7 +153,8 @@ refresh_lists() {
     else
         set -- --refresh makecache
     fi
-    with_lock end planned_manager -q "$@" || fail_because repository-unreachable
+    [ "$kind" = dnf5 ] || set -- -q "$@" # a quiet dnf 5 does not say why a download has failed
+    with_lock end planned_manager "$@" || fail_because repository-unreachable
     if grep -qi 'Ignoring repositories\|Failed to download metadata\|Cannot download repomd\|skipping\.$' "$work/log"; then
         fail_because repository-unreachable
     fi
@@ -196,7 +212,6 @@ ask_for_plan() { with_lock end planned_upgrade --assumeno upgrade || grep -qi 'O
 
 list_pending() {
     plan_what_is_allowed
-    find_fixes
     judge_updates
 }
 
@@ -245,7 +260,7 @@ let_modules_go() {
 }
 
 # Writes fixes: every version in a security advisory that is above an installed one, whether anybody holds that or not. A line has
-# NAME-VERSION-RELEASE.ARCHITECTURE as its third word, in dnf 5 as its fourth.
+# NAME-VERSION-RELEASE.ARCHITECTURE as its third word, in dnf 5 as its fourth. Its first word, the advisory, becomes a third field.
 find_fixes() {
     : >"$work/fixes"
     [ -s "$work/advising" ] || return 0
@@ -260,7 +275,7 @@ find_fixes() {
         for (i = 3; i <= NF; i++) {
             word = $i
             if (!sub(/[.][a-z][a-z0-9_]*$/, "", word) || !match(word, /-[^-]+-[^-]+$/)) continue
-            print substr(word, 1, RSTART - 1), substr(word, RSTART + 1)
+            print substr(word, 1, RSTART - 1), substr(word, RSTART + 1), $1
         }
     }' "$work/log" >"$work/fixes" 2>"$errors" || fail_to_write 'the plan'
 }
@@ -367,8 +382,15 @@ find_autoremovals() {
 apply_plan() {
     lend_kept "$cache"
     [ -n "$is_offline" ] || with_lock end planned_upgrade -y upgrade --downloadonly || fail_because repository-unreachable
-    with_lock wait planned_upgrade -y upgrade || { status=100; explain dnf-failed; return; }
+    with_lock wait planned_upgrade -y upgrade || has_only_noncritical_errors || { status=100; explain dnf-failed; return; }
     ! grep -qi 'scriptlet failed\|error in .*scriptlet' "$work/log" || warn_of_scripts
+}
+
+# With rpm 6, dnf 5 also exits with 1 if a script fails after its package is installed, which earlier versions treat as a warning.
+# finish still checks that the whole plan is installed.
+has_only_noncritical_errors() {
+    [ "$rc" -eq 1 ] && grep -q '^>>> Non-critical error in ' "$work/log" \
+        && ! grep -qiE '^>>> ((critical )?error in |(unpack|cpio) error)|(install|erase) (failed|skipped)' "$work/log"
 }
 
 # The packages do not stay in the manager's own cache: without keepcache, the next installation of anything removes them.

@@ -116,6 +116,20 @@ public sealed class RpmTests(FamilyLab lab)
     }
 
     [Long]
+    [Fact] // The new version is installed, but the old one stays beside it.
+    public async Task A_noncritical_script_error_of_dnf_5_does_not_hide_a_critical_one()
+    {
+        var container = await lab.Container("dnf5");
+        await container.Run($"""
+            {Pack}
+            pack /tmp/old app 1 '' /usr/share/app "$(printf 'true\n%%preun\nexit 1')"; rpm -i /tmp/old/*.rpm; sleep 1
+            pack /srv/repo app 2 '' /usr/share/app 'exit 1'; rm -r /srv/repo/repodata; createrepo_c -q /srv/repo
+            """);
+
+        (await container.Patch()).Failed("hook-failed");
+    }
+
+    [Long]
     [Fact] // Its advisories refer to Bugzilla, so dnf finds no CVE in them.
     public async Task Fedora_has_security_updates_but_is_not_covered_for_vulnerabilities()
     {

@@ -138,7 +138,7 @@ public sealed class YumTests(FamilyLab lab)
         case "$*" in
             --version) printf 'dnf5 version 5.4.4.0\ndnf5 plugin API version 2.0\n'; exit ;;
             "$fixed -q repolist") printf 'repo id repo name\nlab     Lab\n'; exit ;;
-            "$fixed -q --refresh makecache") exit ;;
+            "$fixed --refresh makecache") exit ;;
             "$fixed --exclude=lab-web --assumeno upgrade") cat <<'TABLE'
         Updating and loading repositories:
         Repositories loaded.
