@@ -50,7 +50,8 @@ write_list() {
         printf ',"installed":{"id":"%s"}}\n' "$id"
         return
     fi
-    text=$(printf '%s\n' "$text" | awk '{ gsub(/\t/, "\\t"); printf "%s\\n", $0 } END { exit !/^end/ }') || return 1
+    # Not with gsub, because the awks disagree about a backslash in its replacement: BusyBox 1.38 drops it.
+    text=$(printf '%s\n' "$text" | awk -F '\t' 'BEGIN { OFS = "\\t" } { $1 = $1; printf "%s\\n", $0 } END { exit !/^end/ }') || return 1
     size=$(wc -c <"$work/document") || return 1
     [ $((size + ${#text})) -le "$document_limit" ] || return 3
     printf ',"installed":{"id":"%s","text":"%s"}}\n' "$id" "$text"
