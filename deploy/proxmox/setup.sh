@@ -21,7 +21,7 @@ Run it again after a failure, or on a new host of the cluster: it does only what
   --watch-only       the hosts report and check, and refuse every change
   --update-commands  the hosts allow helper scripts and other update commands in guests
 END
-    [[ $program != create.sh ]] || echo 'Usage, as root on a Proxmox VE host: create.sh [OPTION...] nannyorleans_VERSION_amd64.deb'
+    [[ $program != create.sh ]] || echo 'Usage, as root on a Proxmox VE host: create.sh [OPTION...] nannyorleans_VERSION_ARCH.deb'
     cat <<END
 
   --id N             the container's number (the next free one)
@@ -29,9 +29,11 @@ END
   --cores N          (1)
   --memory MIB       (1024)
   --disk GIB         (8: with backups, enough for about 15 hosts and 150 guests)
-  --storage NAME     for the disk (the first that takes containers)
+  --storage NAME     for the disk (a local storage with snapshots, if one has room)
   --bridge NAME      (vmbr0)
+  --vlan TAG         the VLAN on that bridge, 1 to 4094; the hosts must be able to reach it (none)
   --ip ADDRESS       dhcp, or such as 192.0.2.10/24,gw=192.0.2.1 (dhcp)
+  --dns ADDRESS      the DNS server, or several with commas (those of the host)
   --template VOLUME  a Debian 12 or 13 template (the newest Debian $(debian_release) is downloaded)
   --yes              ask nothing; without a terminal nothing is asked either
 
@@ -45,7 +47,7 @@ fail() { printf '%s: %s\n' "$program" "$1" >&2; exit "${2:-1}"; }
 read_options() {
     while [[ $# -gt 0 ]]; do
         case $1 in
-            --id | --hostname | --cores | --memory | --disk | --storage | --bridge | --ip | --template | --key | --repository)
+            --id | --hostname | --cores | --memory | --disk | --storage | --bridge | --vlan | --ip | --dns | --template | --key | --repository)
                 [[ $# -gt 1 ]] || fail "$1 needs a value. See --help" 2
                 set[${1#--}]=$2
                 shift
@@ -70,8 +72,22 @@ choose() {
 
 storages() { pvesm status --content "$1" | awk '$3 == "active" { print $1 }' | paste -sd '|'; }
 
+# Prefers a storage with room for the disk, then one with snapshots, then a local one.
+suggest_storage() {
+    pvesm status --content rootdir | awk -v needed="${set[disk]}" '
+        $3 == "active" {
+            score = 1
+            if ($6 >= needed * 1024 * 1024) score += 4
+            if ($2 ~ /^(zfspool|lvmthin|btrfs|rbd)$/) score += 2
+            if ($2 ~ /^(zfspool|lvmthin|btrfs|dir|lvm)$/) score += 1
+            if (score > best) { best = score; name = $1 }
+        }
+        END { print name }'
+}
+
 choose_container() {
     local number='[1-9][0-9]*' name='[A-Za-z0-9][A-Za-z0-9._-]*' disks
+    local server='([0-9]{1,3}(\.[0-9]{1,3}){3}|[0-9A-Fa-f]*:[0-9A-Fa-f:]+)'
     disks=$(storages rootdir)
     [[ -n $disks ]] || fail "No active storage takes containers. See: pvesm status"
     choose id "$(pvesh get /cluster/nextid)" '[1-9][0-9]{2,8}' 'a free number from 100'
@@ -80,9 +96,12 @@ choose_container() {
     choose memory 1024 "$number" 'a number of MiB'
     [[ ${set[memory]} -ge 256 ]] || fail "--memory must be 256 MiB or more. Nothing was made." 2
     choose disk 8 "$number" 'a number of GiB'
-    choose storage "${disks%%|*}" "$disks" "one of ${disks//|/, }"
+    choose storage "$(suggest_storage)" "$disks" "one of ${disks//|/, }"
     choose bridge vmbr0 "$name" "a bridge's name"
     choose ip dhcp 'dhcp|[0-9.]+/[0-9]+(,gw=[0-9.]+)?' 'dhcp or ADDRESS/BITS,gw=GATEWAY'
+    choose vlan '' '([1-9][0-9]{0,3})?' 'a number from 1 to 4094'
+    [[ ${set[vlan]:-1} -le 4094 ]] || fail "--vlan must be a number from 1 to 4094. Nothing was made." 2
+    choose dns '' "($server(,$server)*)?" 'IP addresses with commas between them'
     id=${set[id]}
 }
 
@@ -95,23 +114,26 @@ debian_release() {
 
 # make_container [OPTION...]: with further options of pct create.
 make_container() {
-    local template place
+    local template place architecture
     if [[ -z ${set[template]:-} ]]; then
         say "Downloading Debian's template"
         pveam update
+        architecture=$(dpkg --print-architecture)
         template=$(pveam available --section system |
-            awk -v name="^debian-$(debian_release)-standard_.*_amd64" '$2 ~ name { print $2 }' | sort -V | tail -n 1)
+            awk -v name="^debian-$(debian_release)-standard_.*_$architecture" '$2 ~ name { print $2 }' | sort -V | tail -n 1)
         place=$(storages vztmpl)
-        [[ -n $template && -n $place ]] || fail "There is no Debian template, or no storage for one. Name yours with --template."
+        [[ -n $template && -n $place ]] ||
+            fail "There is no Debian template for $architecture, or no storage for one. Name yours with --template."
         pveam download "${place%%|*}" "$template"
         set[template]=${place%%|*}:vztmpl/$template
     fi
 
     say "Making container $id"
+    [[ -z ${set[dns]} ]] || set -- --nameserver "${set[dns]//,/ }" "$@"
     # nesting: systemd confines the server by namespaces of its own.
     pct create "$id" "${set[template]}" --hostname "${set[hostname]}" --unprivileged 1 --features nesting=1 --onboot 1 --timezone host \
         --cores "${set[cores]}" --memory "${set[memory]}" --rootfs "${set[storage]}:${set[disk]}" \
-        --net0 "name=eth0,bridge=${set[bridge]},ip=${set[ip]}" "$@"
+        --net0 "name=eth0,bridge=${set[bridge]},ip=${set[ip]}${set[vlan]:+,tag=${set[vlan]}}" "$@"
 }
 
 # its_pct ARGUMENT...: pct of the host that has the container. Another host is reached over the cluster's own ssh.
@@ -137,6 +159,15 @@ wait_for_address() {
     fail "Container $id got no address. Give it one on Proxmox VE's page Network, or remove it and use --ip."
 }
 
+# pct create disables systemd-networkd, but the first boot enables the unit that waits for it, which then fails after two minutes.
+mask_networkd_wait() {
+    inside '
+        if systemctl --quiet is-enabled systemd-networkd.service 2>/dev/null; then exit 0; fi
+        systemctl --quiet mask --now systemd-networkd-wait-online.service
+        systemctl reset-failed systemd-networkd-wait-online.service 2>/dev/null || true' ||
+        echo "Warning: systemd-networkd-wait-online could not be masked, so container $id may boot slowly."
+}
+
 create_from_package() {
     [[ $(dpkg-deb --field "$package" Package 2>/dev/null) == nannyorleans ]] || fail "Name the server's package file. See --help" 2
     [[ -z ${set[key]:-}${set[repository]:-}${for_hosts[*]} ]] || fail "With a package file, no host is connected. See --help" 2
@@ -147,6 +178,7 @@ create_from_package() {
     trap 'echo "Container $id is unfinished. Look into it with: pct enter $id. Remove it with: pct destroy $id --force" >&2' EXIT
     pct start "$id"
     wait_for_address
+    mask_networkd_wait
 
     say "Installing the server"
     pct push "$id" "$package" /var/tmp/nannyorleans.deb
@@ -202,7 +234,7 @@ plan_container() {
     choose_container
     cat <<END
 Container $id (${set[hostname]}) gets ${set[cores]} core(s), ${set[memory]} MiB of memory, ${set[disk]} GiB on ${set[storage]}, \
-and the address ${set[ip]} on ${set[bridge]}.
+and the address ${set[ip]} on ${set[bridge]}${set[vlan]:+ in VLAN ${set[vlan]}}.${set[dns]:+ It uses ${set[dns]} for DNS.}
 Each host of this cluster gets an agent, which runs as root. No update is installed until you say so.
 END
     [[ -z $yes ]] || return 0
@@ -217,6 +249,7 @@ install_server() {
     [[ $state != installed ]] || return 0
     say "Installing the server from $repository"
     check_key
+    mask_networkd_wait
     inside '
         umask 022
         apt_get() { apt-get -qq -y -o DPkg::Lock::Timeout=300 -o DPkg::Use-Pty=0 "$@"; }

@@ -7,6 +7,7 @@ public sealed class ContainerScriptTests : IDisposable
 {
     private const string Commands = """
         dpkg-deb() { echo nannyorleans; }
+        dpkg() { echo amd64; }
         pvesh() { echo 117; }
         pvesm() { printf 'Name Type Status\nnas nfs inactive\nlocal dir active\ntank zfspool active\n'; }
         pveam() { [ "$1" != available ] || printf 'system debian-12-standard_%s-1_amd64.tar.zst\n' 12.12 12.7; }

@@ -17,8 +17,9 @@ public sealed class SetupScriptTests : IDisposable
         dpkg-query() { cat pve-container; }
         nannyagent() { [ -e agent ] && echo "config:     /etc/nannyagent/config.yml, api_url $(<agent)"; }
         ssh() { while [[ $1 != root@* ]]; do shift; done; note "ssh $1"; bash -c "${*:2}"; }
-        pvesm() { printf 'Name Type Status\nlocal dir active\ntank zfspool active\n'; }
-        pveam() { [ "$1" != available ] || printf 'system debian-%s-standard_1_amd64.tar.zst\n' 12 13; }
+        dpkg() { if [ "$1" = --print-architecture ]; then cat architecture; else command dpkg "$@"; fi; }
+        pvesm() { echo 'Name Type Status Total Used Available %'; cat storages; }
+        pveam() { [ "$1" != available ] || printf 'system debian-%s.tar.zst\n' {12,13}-standard_1_{amd64,arm64}; }
         pvesh() {
             case $2 in
                 */nextid) echo 117 ;;
@@ -51,7 +52,7 @@ public sealed class SetupScriptTests : IDisposable
                 */protections) cat protections ;;
             esac
         }
-        export -f note dpkg-query nannyagent ssh pvesm pveam pvesh pct curl
+        export -f note dpkg dpkg-query nannyagent ssh pvesm pveam pvesh pct curl
         """;
 
     private const string Install = """
@@ -78,6 +79,8 @@ public sealed class SetupScriptTests : IDisposable
         Put("authority.pem", certificate.ExportCertificatePem());
         Put("install.sh", Install);
         Put("pve-container", "6.1.10");
+        Put("architecture", "amd64");
+        Put("storages", "local dir active 90000000 0 90000000 0%\ntank zfspool active 90000000 0 90000000 0%\n");
         Put("guests");
         Put("protections", "[]");
     }
@@ -115,11 +118,44 @@ public sealed class SetupScriptTests : IDisposable
         Assert.Contains("local:vztmpl/debian-12", Calls);
     }
 
+    [Theory] // each storage is its name, its type and its free GiB
+    [InlineData("local dir 90, local-btrfs btrfs 90, pool zfspool 90", "local-btrfs")]
+    [InlineData("ceph rbd 90, local dir 90, local-lvm lvmthin 90", "local-lvm")]
+    [InlineData("local dir 90, shared rbd 90", "shared")]
+    [InlineData("archive nfs 90, local dir 90", "local")]
+    [InlineData("full zfspool 1, local dir 90", "local")]
+    public async Task The_default_storage_has_room_and_snapshots_and_is_local_if_possible(string storages, string chosen)
+    {
+        var rows = storages.Split(", ").Select(storage => storage.Split(' '));
+        Put("storages", string.Concat(rows.Select(row => $"{row[0]} {row[1]} active 90000000 0 {row[2]}000000 0%\n")));
+        await Ends(0);
+        Assert.Contains($"--rootfs {chosen}:8 ", Calls);
+    }
+
+    [Fact]
+    public async Task The_container_gets_the_hosts_architecture_and_the_chosen_VLAN_and_DNS_servers()
+    {
+        Put("architecture", "arm64");
+        Assert.Contains("VLAN 30", await Ends(0, "--vlan 30 --dns 192.0.2.53,2001:db8::53"));
+        Assert.Matches(@"pct create 117 \S+_arm64.tar.zst .*,ip=dhcp,tag=30 --nameserver 192.0.2.53 2001:db8::53 ", Calls);
+    }
+
+    [Fact]
+    public async Task Nothing_waits_for_systemd_networkd_when_the_server_is_installed()
+    {
+        await Ends(0);
+        Assert.Matches("(?s)mask --now systemd-networkd-wait-online.*apt_get install nannyorleans", Calls);
+        Assert.DoesNotMatch("(?m)^Wants=.*network-online", await File.ReadAllTextAsync(Deployment.PathOf("nanny-api.service")));
+    }
+
     [Theory]
     [InlineData(2, "--key 0123", "--key must be")]
     [InlineData(1, "--key 0000000000000000000000000000000000000000000000000000000000000000", "The release key's fingerprint is")]
     [InlineData(2, "--repository 'http://a b'", "--repository must be")]
     [InlineData(2, "--storage nas", "--storage must be")]
+    [InlineData(2, "--vlan 4095", "--vlan must be")]
+    [InlineData(2, "--vlan 5,firewall=0", "--vlan must be")]
+    [InlineData(2, "--dns dns.example", "--dns must be")]
     [InlineData(2, "--all", "Unknown option")]
     [InlineData(2, "--ip", "needs a value")]
     public async Task A_wrong_value_is_named_and_nothing_is_made(int code, string options, string words)
@@ -137,8 +173,8 @@ public sealed class SetupScriptTests : IDisposable
     }
 
     [Theory]
-    [InlineData("tank\\n192.0.2.7/24\\n\\n", 0, "--rootfs tank:8 --net0 name=eth0,bridge=vmbr0,ip=192.0.2.7/24 ")]
-    [InlineData("\\n\\ny\\n", 0, "--rootfs local:8 --net0 name=eth0,bridge=vmbr0,ip=dhcp ")]
+    [InlineData("local\\n192.0.2.7/24\\n\\n", 0, "--rootfs local:8 --net0 name=eth0,bridge=vmbr0,ip=192.0.2.7/24 ")]
+    [InlineData("\\n\\ny\\n", 0, "--rootfs tank:8 --net0 name=eth0,bridge=vmbr0,ip=dhcp ")]
     [InlineData("\\n\\nn\\n", 1, null)]
     public async Task Piped_into_bash_it_asks_on_the_terminal(string typed, int code, string? made)
     {
