@@ -10,10 +10,19 @@ internal sealed class MemoryLimit : IDisposable
     // A file that is in the page cache already would be counted for whoever has read it first.
     private const string Enter = """
         sync
-        find "$(dirname "$2")" -type f -exec dd if={} iflag=nocache count=0 status=none \;
+        find "$(dirname "$0")" -type f -exec dd if={} iflag=nocache count=0 status=none \;
         echo $$ >"$1/cgroup.procs" && shift && exec "$@"
         """;
 
+    // As in a Proxmox VE container, the program sees no limit in its control group, but reads it in /proc/meminfo.
+    private const string Hide = """
+        mount -t tmpfs none /sys/fs/cgroup
+        sed "s/^MemTotal:.*/MemTotal: $1 kB/" /proc/meminfo >/sys/fs/cgroup/meminfo
+        mount --bind /sys/fs/cgroup/meminfo /proc/meminfo
+        shift && exec "$@"
+        """;
+
+    private readonly int mebibytes;
     private readonly string group;
     private readonly string anonymousField;
     private readonly Timer sampler;
@@ -21,6 +30,7 @@ internal sealed class MemoryLimit : IDisposable
     /// <summary>Makes the group.</summary>
     public MemoryLimit(int mebibytes)
     {
+        this.mebibytes = mebibytes;
         var isVersionOne = Directory.Exists($"{Top}/memory");
         var parent = isVersionOne ? $"{Top}/memory{OwnMemoryGroup()}" : Top;
         group = Directory.CreateDirectory($"{parent}/nanny-bench-{Environment.ProcessId}").FullName;
@@ -39,7 +49,11 @@ internal sealed class MemoryLimit : IDisposable
     public double PeakMiB { get; private set; }
 
     /// <summary>Makes the command that runs a program in the group.</summary>
-    public string[] Command(string program) => ["sh", "-c", Enter, "sh", group, program];
+    public string[] Command(string program) => ["sh", "-c", Enter, program, group, program];
+
+    /// <summary>The same, with the limit hidden as Proxmox VE hides it.</summary>
+    public string[] CommandWithHiddenLimit(string program) =>
+        ["sh", "-c", Enter, program, group, "unshare", "--mount", "sh", "-ec", Hide, "sh", $"{mebibytes * 1024}", program];
 
     /// <summary>Removes the group. Its program has ended.</summary>
     public void Dispose()

@@ -17,6 +17,12 @@ public static partial class SmallMemory
     // .NET tells the memory limit only as the part of it from which it calls the load high.
     private const double HighLoad = 0.9;
 
+    // What MemoryMax in the server's unit and .NET would take of a limit that they could see.
+    private const double ShareOfUnit = 0.9;
+    private const double ShareOfHeap = 0.75;
+
+    private const string MemTotal = "MemTotal";
+
     /// <summary>
     /// Replaces this process by one with settings that save memory, if it has little. .NET and libc read them only at a start. The
     /// process keeps its id and its arguments.
@@ -24,7 +30,7 @@ public static partial class SmallMemory
     public static void RestartIfNeeded()
     {
         var memory = (long)(GC.GetGCMemoryInfo().HighMemoryLoadThresholdBytes / HighLoad);
-        var settings = SettingsFor(memory, Environment.GetEnvironmentVariables().Keys.Cast<string>());
+        var settings = SettingsFor(memory, Environment.GetEnvironmentVariables().Keys.Cast<string>(), ReadTotal());
         if (settings is [])
         {
             return;
@@ -40,13 +46,27 @@ public static partial class SmallMemory
     }
 
     /// <summary>Lists the variables to add. None when the collector has a setting: a person's, or ours after the restart.</summary>
-    /// <param name="memory">The bytes that the process may use.</param>
+    /// <param name="memory">The bytes that the process may use, as far as .NET can see.</param>
     /// <param name="variables">The names in its environment.</param>
-    internal static (string Name, string Value)[] SettingsFor(long memory, IEnumerable<string> variables)
+    /// <param name="total">The bytes of <c>MemTotal</c>; null when not known.</param>
+    internal static (string Name, string Value)[] SettingsFor(long memory, IEnumerable<string> variables, long? total = null)
     {
-        if (memory > Largest || variables.Any(name => name.StartsWith("DOTNET_GC", StringComparison.OrdinalIgnoreCase)))
+        if (variables.Any(name => name.StartsWith("DOTNET_GC", StringComparison.OrdinalIgnoreCase)))
         {
             return [];
+        }
+
+        // Proxmox VE sets a container's limit above the control group that the container sees, so only MemTotal reveals it.
+        // The margin is needed because .NET's threshold makes the memory of a large machine look a few percent larger.
+        var isLimitHidden = total < memory * HighLoad;
+        if (isLimitHidden)
+        {
+            memory = (long)(total!.Value * ShareOfUnit);
+        }
+
+        if (memory > Largest)
+        {
+            return isLimitHidden ? [("DOTNET_GCHeapHardLimit", Hex((long)(memory * ShareOfHeap)))] : [];
         }
 
         return
@@ -65,6 +85,23 @@ public static partial class SmallMemory
             ("MALLOC_ARENA_MAX", "1"),
             ("MALLOC_MMAP_THRESHOLD_", "65536"),
         ];
+    }
+
+    // The unit passes the value on, because the /proc of a confined service can lack the container's own meminfo.
+    private static long? ReadTotal()
+    {
+        var text = Environment.GetEnvironmentVariable(MemTotal);
+        try
+        {
+            text ??= File.ReadLines("/proc/meminfo").Select(line => line.Split(':')).FirstOrDefault(line => line is [MemTotal, _])?[1];
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+
+        var number = text?.Trim().Split(' ')[0];
+        return long.TryParse(number, CultureInfo.InvariantCulture, out var kibibytes) && kibibytes > 0 ? kibibytes * 1024 : null;
     }
 
     private static string Hex(long bytes) => bytes.ToString("x", CultureInfo.InvariantCulture);

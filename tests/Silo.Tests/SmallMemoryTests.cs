@@ -22,6 +22,19 @@ public sealed class SmallMemoryTests
     public void Enough_memory_and_a_persons_own_settings_are_left_alone(int memory, string variable) =>
         Assert.Empty(SmallMemory.SettingsFor(memory * MiB, [variable]));
 
+    [Theory]
+    [InlineData(60_000, 256, 100L)]
+    [InlineData(60_000, 1024, 691L)]
+    [InlineData(230, 1024, 100L)]
+    [InlineData(60_000, 60_000, null)]
+    public void A_limit_that_only_meminfo_shows_counts_too(int visible, int total, long? heap)
+    {
+        var settings = SmallMemory.SettingsFor(visible * MiB, [], total * MiB).ToDictionary();
+
+        Assert.Equal(heap, settings.TryGetValue("DOTNET_GCHeapHardLimit", out var limit) ? Convert.ToInt64(limit, 16) / MiB : null);
+        Assert.Empty(SmallMemory.SettingsFor(visible * MiB, settings.Keys, total * MiB));
+    }
+
     [Fact]
     public void The_restarted_process_does_not_restart_again()
     {
