@@ -1,3 +1,4 @@
+using System.Net;
 using NannyOrleans.Agent.Inventories;
 
 namespace NannyOrleans.Agent.Diagnoses;
@@ -14,7 +15,7 @@ internal static class PackageSources
         _ => [.. Lines(text).Select(line => line.StartsWith('@') ? line[(line.IndexOf(' ', StringComparison.Ordinal) + 1)..].Trim() : line)], // apk: @tag address
     };
 
-    /// <summary>The host of the first address that names one; null when none does.</summary>
+    /// <summary>The first host name in the addresses; null when they have only paths or IP addresses.</summary>
     public static string? HostOf(IEnumerable<string> addresses) => addresses.Select(HostOf).FirstOrDefault(host => host is not null);
 
     private static string? HostOf(string address)
@@ -29,6 +30,11 @@ internal static class PackageSources
         var rest = address[(start + 3)..];
         var host = rest.Split('/', '?')[0];
         host = host[(host.LastIndexOf('@') + 1)..].Split(':')[0];
+        if (IPAddress.TryParse(host, out _))
+        {
+            return null; // getent would make a reverse lookup, which the package manager does not need
+        }
+
         return host.Length is > 0 and <= 253 && char.IsAsciiLetterOrDigit(host[0]) && host.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-') ? host : null;
     }
 

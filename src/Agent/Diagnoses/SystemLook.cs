@@ -53,7 +53,7 @@ internal sealed class SystemLook(Programs programs, IReadOnlyList<string> entry,
 
         if (PackageSources.HostOf([address]) is not { } name)
         {
-            return Verdicts.Unknown("repository", "the address of the repository that failed names no host");
+            return Verdicts.Unknown("repository", "the address of the repository that failed has no host name to look up");
         }
 
         var lookup = await LookUp(name, cancellationToken);

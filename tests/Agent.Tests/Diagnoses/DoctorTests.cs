@@ -56,6 +56,19 @@ public sealed class DoctorTests : IDisposable
         Assert.Contains("no package is half-configured", Of(checks, "package-database").Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("deb http://192.0.2.1:3142/debian trixie main\n", CheckResult.Ok, "no host to look up")]
+    [InlineData("deb http://192.0.2.1/repo ./\ndeb http://gone.example.org/repo ./\n", CheckResult.Problem, "gone.example.org")]
+    public async Task A_repository_that_is_given_by_IP_address_is_not_looked_up(string sources, CheckResult result, string words)
+    {
+        host.Write("ct/etc/apt/sources.list", sources);
+
+        var network = Of(await Examine(100, "debian"), "network");
+
+        Assert.Equal(result, network.Result);
+        Assert.Contains(words, network.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Troubles_in_a_container_are_found()
     {
