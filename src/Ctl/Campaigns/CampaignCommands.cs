@@ -77,14 +77,29 @@ internal static class CampaignCommands
 
     private static Command Start()
     {
-        const string Description = "Start a rolling update and watch it. Exit code 0: all done, 3: it halted, was ended or skipped a host.";
+        const string Description = "Start a rolling update and watch it. In a terminal and without --mode, it shows the plan and asks. "
+            + "Exit code 0: all done, 3: it halted, was ended or skipped a host.";
         var order = new OrderOptions();
         var at = LaterCommands.At("Start later, within 30 days");
         var detach = new Option<bool>("--detach") { Description = "Print the rolling update's id and do not wait." };
-        var command = order.AddTo(new("start", Description) { Cluster, at, TimeOption.Zone(), detach });
+        var command = order.AddTo(new("start", Description) { Cluster, at, TimeOption.Zone(), detach, Consent.Yes });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            if (at.Read(parsed) is { } start)
+            var later = at.Read(parsed);
+
+            // Scripts have always run this without --yes, so it is not refused where nobody can answer.
+            if (Consent.CanAsk && !Console.IsOutputRedirected && !order.HasMode(parsed) && !parsed.GetValue(Consent.Yes))
+            {
+                var request = LaterCommands.With(order.Request(parsed), later);
+                var plan = await server.Post<CampaignPlan>($"{Path(parsed)}/plan", request, cancellation);
+                AnsiConsole.Console.Write(PlanView.Of(plan, AnsiConsole.Profile.Width));
+                if (!Consent.Ask($"{(later is null ? "Start" : "Schedule")} this rolling update of {parsed.GetValue(Cluster)}?"))
+                {
+                    return ExitCodes.Failed;
+                }
+            }
+
+            if (later is { } start)
             {
                 var body = LaterCommands.With(order.Request(parsed), start);
                 var planned = await server.Post<PlannedCampaign>($"{Path(parsed)}/planned", body, cancellation);

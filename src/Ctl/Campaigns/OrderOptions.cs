@@ -63,6 +63,9 @@ internal sealed class OrderOptions : BodyOptions
 
     public TimeOption WindowEnd { get; }
 
+    /// <summary>True when <c>--mode</c> was given.</summary>
+    public bool HasMode(ParseResult parsed) => new Body<CampaignRequest>(Read(parsed))[request => request.Mode] is not null;
+
     /// <summary>The request. The API has no default for the mode.</summary>
     public JsonObject Request(ParseResult parsed) => Read(parsed, Body.Of(new CampaignRequest(Mode: "apply")));
 }

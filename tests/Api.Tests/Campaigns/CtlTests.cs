@@ -24,6 +24,41 @@ public sealed class CtlTests(SharedServer shared)
         Assert.Contains("Restart expected (QEMU runs old code (VM 200))", said, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("n", "", true, false)]
+    [InlineData("n", "</dev/null", false, true)]
+    [InlineData("y", "", true, true, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("n", "--at 03:00", true, false, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("n", "--yes", false, true, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("n", "--mode apply", false, true, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("n", ">/dev/null", false, true, Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task Start_shows_the_plan_and_asks_only_in_a_terminal(string answer, string more, bool asks, bool starts)
+    {
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.Connect(shared.Server.Url);
+        var report = Some.Healthy(host);
+        await host.ReportInventory(report with { Host = report.Host! with { RunningTasks = ["backup of CT 100"] } });
+        var line = $"stty cols 200 rows 24; '{BuiltProgram.Of("Ctl")}' rolling-update start {host.Cluster} --detach {more}";
+        var environment = new Dictionary<string, string>
+        {
+            ["NANNY_URL"] = $"{shared.Server.Url}",
+            ["NANNY_TOKEN"] = shared.Admin.Token!,
+            ["TERM"] = "dumb",
+            ["SHELL"] = "/bin/bash",
+        };
+
+        await using var program = new RunningProgram(["sh", "-c", """echo "$0" | script -qec "$1" /dev/null""", answer, line], environment);
+
+        Assert.True(await program.Exit() == (starts ? 0 : 1), program.Log);
+        Assert.Equal((asks, asks), (program.Log.Contains("backup of CT 100"), program.Log.Contains("[y/N]")));
+        var started = (await shared.Admin.Get($"/api/clusters/{host.Cluster}/campaigns")).Is(200).Json.EnumerateArray().ToArray();
+        Assert.Equal(starts ? 1 : 0, started.Length);
+        foreach (var campaign in started)
+        {
+            await shared.Admin.Send("POST", $"/api/clusters/{host.Cluster}/campaigns/{campaign.GetProperty("id")}/abort");
+        }
+    }
+
     [Fact]
     public async Task A_pool_that_is_not_online_is_accepted_by_the_name_that_the_plan_gives()
     {
