@@ -1,8 +1,9 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # services.sh and service-kinds.sh, which stand before this, set and ask for variables
 # What a restart of the whole machine would end for good. The agent has this script in it, and runs it just before such a restart.
 #
-#   check_restart container|machine NEVER
+#   check_restart container|machine NEVER SERVER
 #
+# SERVER is "allowed" if the NannyOrleans server has asked for its own reboot.
 # NEVER is as NANNY_NEVER_RESTART. It prints "begin", a line for each obstacle, and "end". An obstacle is a word, a tab and its sentences:
 #   person  only a person can restart this machine
 #   later   it ends by itself, or when somebody ends their work
@@ -24,7 +25,7 @@ check_restart() {
     exec </dev/null 2>/dev/null
     set -f
     export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin LC_ALL=C
-    never_restarted=$2 restart_timeout=30 restarts_machine=1
+    never_restarted=$2 server_reboot=$3 restart_timeout=30 restarts_machine=1
     work=$(mktemp -d) || exit 1
     trap 'rm -rf "$work"' EXIT
     notes=$work/services
@@ -63,13 +64,16 @@ check_processes() {
         read_process "$pid" || continue
         examined=$program
         printf '%s\n' "$program" >>"$notes.commands" || return 1
-        case $program in nanny-api | nanny-silo) needs_person 'The server of NannyOrleans runs in it. Restart it yourself.' ;; esac
+        if [ "$server_reboot" != allowed ] && is_named "$program" nanny-api nanny-silo; then
+            needs_person 'The NannyOrleans server runs in it. Reboot it yourself, or turn on reboot_server in the schedule.'
+        fi
         ! is_named_by_owner || continue
         read_group "$pid"
         case $group/ in
             /lxc/* | /lxc.payload* | /qemu.slice/* | /machine.slice/machine-* | */kubepods*)
                 needs_person 'It runs containers or VMs of its own, which may not start again. Restart it yourself.'
                 ;;
+            */nanny-backup.service/*) comes_later 'The NannyOrleans server is being backed up.' ;;
             */user@*.service/init.scope/*) ;;
             */user@*.service/*) check_work ;; # a user's unit may be the job of a timer, or need a login
             *) if name_process "$pid"; then check_role; else check_program_of_container; fi ;;
@@ -138,7 +142,8 @@ check_services() {
     # check_processes has judged what they have started later.
     sed 's/	supervised	/	child	/' "$notes.running" >"$notes.plain" && mv "$notes.plain" "$notes.running" || return 1
     while read -r service <&4; do
-        if [ "$service" = systemd ] || is_named "$service" $own_services; then continue; fi
+        [ "$service" != systemd ] || continue
+        if is_named "$service" $own_services && ! { is_named "$service" nanny-api nanny-silo && is_on_own_list; }; then continue; fi
         : >"$notes.unit"
         unit_program='' unit_keeps_children='' unit_has_own_world='' unit_state=active
         [ ! -d /run/systemd/system ] || read_unit "$service" || return 1

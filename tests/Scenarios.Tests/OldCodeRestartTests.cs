@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
+using System.Net.NetworkInformation;
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
@@ -62,6 +65,65 @@ public sealed class OldCodeRestartTests
 
         Assert.Equal(ends, run.Ends());
         Assert.Empty(fleet.Done);
+    }
+
+    [Fact]
+    public async Task The_servers_own_guest_is_rebooted_last_and_the_run_survives_that()
+    {
+        await using var fleet = await StartWithServerGuest();
+        var web = new TaskCompletionSource<bool>();
+        var server = new TaskCompletionSource<bool>();
+        var begun = new ConcurrentDictionary<string, Job>();
+        fleet.AtWork = work =>
+        {
+            begun[work.Name] = work.Job;
+            return work.Name is "web" ? web.Task : server.Task;
+        };
+        var schedule = await fleet.Add(Restarts(fleet, isForOldCode: true) with { Options = """{"reboot_server":true}""" });
+        var window = fleet.NextWindow(schedule);
+
+        await fleet.SetClockTo(window);
+        await fleet.Until(() => Task.FromResult(begun), jobs => jobs.ContainsKey("web"), "the reboot of web");
+        await fleet.Pass(TimeSpan.FromSeconds(10));
+        Assert.Equal(["web"], begun.Keys);
+
+        web.SetResult(true);
+        await fleet.Until(() => Task.FromResult(begun), jobs => jobs.ContainsKey("nanny"), "the reboot of the server's guest");
+        await fleet.Restart(whileOff: _ => server.SetResult(true));
+
+        Assert.Equal(["nanny", "web"], (await fleet.Run(schedule, window)).Ends().Order(StringComparer.Ordinal));
+        Assert.Equal([("web", false), ("nanny", true)], fleet.Done.Select(work => (work.Name, work.Job.RestartCheck!.AllowsServer)));
+    }
+
+    [Fact]
+    public async Task A_schedule_of_an_earlier_release_does_not_allow_the_reboot_of_the_server()
+    {
+        await using var fleet = await StartWithServerGuest();
+
+        await fleet.RunNow(await fleet.Add(Restarts(fleet, isForOldCode: true)));
+
+        Assert.Equal([false, false], fleet.Done.Select(work => work.Job.RestartCheck!.AllowsServer));
+    }
+
+    [Fact]
+    public async Task The_servers_guest_does_not_wait_for_a_member_of_its_group_that_waits_for_it()
+    {
+        await using var fleet = await StartWithServerGuest();
+        await fleet.Add(new Group("pair") { Tags = ["pair"], MaxUnavailable = 1 });
+        var schedule = await fleet.Add(Restarts(fleet, isForOldCode: true) with { Options = """{"reboot_server":true}""" });
+
+        Assert.Equal(["nanny", "web"], (await fleet.RunNow(schedule)).Ends().Order(StringComparer.Ordinal));
+    }
+
+    private static async Task<InProcessFleet> StartWithServerGuest()
+    {
+        var cards = NetworkInterface.GetAllNetworkInterfaces().Select(card => card.GetPhysicalAddress().GetAddressBytes());
+        var mac = string.Join(':', cards.First(bytes => bytes.Length is 6).Select(part => $"{part:x2}"));
+        var server = Guest("nanny", "pair") with { OldCode = Bus, Networks = [new("net0", mac, null, null)] };
+        var fleet = await InProcessFleet.Start();
+        fleet.Capabilities = [Capability.Protection, Capability.Aftercare, Capability.RestartChecks];
+        await fleet.AddCluster(1, server, Guest("web", "pair") with { OldCode = Bus });
+        return fleet;
     }
 
     private static Schedule Restarts(InProcessFleet fleet, bool isForOldCode) => fleet.Nightly("restarts") with

@@ -50,7 +50,7 @@ public sealed class RestartCheckTests
             "later\timport runs", "later\tunenabled runs", "later\tThe program dump", "later\tThe program rsync",
             "later\tThe program editor", "later\tThe container trial", "person\tA container runs vault", "person\tsite needs a passphrase",
             "person\tpatroni may be a member", "person\tWith corosync", "person\tYour settings say never to restart mariadb",
-            "person\tThe server of NannyOrleans", "person\tgone would not start again", "begin", "end",
+            "person\tThe NannyOrleans server", "person\tgone would not start again", "begin", "end",
         ];
         Assert.All(expected, start => Assert.Contains(lines, line => line.StartsWith(start, StringComparison.Ordinal)));
         Assert.Equal(expected.Length, lines.Length);
@@ -76,6 +76,17 @@ public sealed class RestartCheckTests
     }
 
     [Fact]
+    public async Task The_server_may_allow_its_own_reboot_which_still_waits_for_its_backup()
+    {
+        await using var machine = await ServiceMachine.Start(Usual + "unit nanny-api");
+        Assert.Equal(["begin", "end"], await Check(machine, server: "allowed"));
+        Assert.Contains("never to restart nanny-api", (await Check(machine, never: "nanny-api", server: "allowed"))[1]);
+
+        await using var saving = await ServiceMachine.Start(Usual + "unit nanny-api; unit nanny-backup");
+        Assert.Equal(["begin", "later\tThe NannyOrleans server is being backed up.", "end"], await Check(saving, server: "allowed"));
+    }
+
+    [Fact]
     public void The_verdict_knows_the_services_that_the_script_never_restarts()
     {
         var lists = Regex.Matches(Read("services.sh"), "(?m)^(own|fixed)_services='([^']*)'");
@@ -85,9 +96,10 @@ public sealed class RestartCheckTests
 
     private static string Read(string part) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Scripts", part));
 
-    private static async Task<string[]> Check(DebianMachine machine, string never = "")
+    private static async Task<string[]> Check(DebianMachine machine, string never = "", string server = "")
     {
-        await using var command = machine.StartScript($"{string.Concat(Parts.Select(Read))}check_restart container '{never}'\n", []);
+        var script = $"{string.Concat(Parts.Select(Read))}check_restart container '{never}' '{server}'\n";
+        await using var command = machine.StartScript(script, []);
         return (await command.End()).Output.TrimEnd().Split('\n');
     }
 }

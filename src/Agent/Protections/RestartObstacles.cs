@@ -13,7 +13,8 @@ internal static class RestartObstacles
     public static string[] Command(RestartCheck check, bool isContainer)
     {
         var script = string.Join('\n', Parts.SelectMany(CodeOf).Append("check_restart \"$@\""));
-        return ["sh", "-c", script, "restart-check", isContainer ? "container" : "machine", string.Join(',', check.Never)];
+        var server = check.AllowsServer ? "allowed" : "refused";
+        return ["sh", "-c", script, "restart-check", isContainer ? "container" : "machine", string.Join(',', check.Never), server];
     }
 
     /// <summary>Reads the command's output; null when nothing stands in the way. An answer that was cut off is none.</summary>

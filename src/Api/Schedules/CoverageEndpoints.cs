@@ -14,6 +14,7 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Domain.Sources;
+using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
@@ -50,7 +51,7 @@ internal static class CoverageEndpoints
         var book = await grains.Book().Get();
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
         var fleet = await grains.ReadMembers(groups.Rules, clusters: []);
-        var coverage = new Coverage(fleet, groups.GuestSettings, book);
+        var coverage = new Coverage(fleet, groups.GuestSettings, book, ServerMachine.Is);
         if (coverage.Found is not { } found || (!update && !coverage.IsOpen))
         {
             notice.NothingChanged("Nothing waits for an answer.");
@@ -74,9 +75,8 @@ internal static class CoverageEndpoints
             var settings = new Dictionary<string, GuestSettings>();
             var schedules = new List<Schedule>();
             var problem = await JudgeSettings(coverage, groups, grains, settings, errors);
-            foreach (var (before, names) in coverage.SchedulesOfYes())
+            foreach (var (before, spec) in ChangeSchedules(coverage))
             {
-                var spec = WithSources(ScheduleSpec.Of(before), names);
                 var schedule = await spec.Read(errors, before, book, groups.Rules, who, grains, sources, clock);
                 if (errors.Count is 0)
                 {
@@ -112,6 +112,23 @@ internal static class CoverageEndpoints
         return spec with { Options = options };
     }
 
+    /// <summary>A schedule's settings with the reboot of the server's own guest allowed.</summary>
+    internal static ScheduleSpec WithServerReboot(ScheduleSpec spec) =>
+        spec with { Options = new(spec.Options ?? []) { [OldCodeRestarts.ServerOption] = JsonSerializer.SerializeToElement(true) } };
+
+    private static IEnumerable<(Schedule Before, ScheduleSpec After)> ChangeSchedules(Coverage coverage)
+    {
+        foreach (var (schedule, names) in coverage.SchedulesOfYes())
+        {
+            yield return (schedule, WithSources(ScheduleSpec.Of(schedule), names));
+        }
+
+        foreach (var schedule in coverage.SkippingServer)
+        {
+            yield return (schedule, WithServerReboot(ScheduleSpec.Of(schedule)));
+        }
+    }
+
     // Each is judged on top of those before it, so that the limit of scopes refuses before anything is stored.
     private static async Task<ProblemHttpResult?> JudgeSettings(
         Coverage coverage, GroupsState stored, IGrainFactory grains, Dictionary<string, GuestSettings> read,
@@ -140,7 +157,9 @@ internal static class CoverageEndpoints
     {
         foreach (var schedule in schedules)
         {
-            var detail = $"options.sources: {string.Join(", ", schedule.Patch.SourceNames())}";
+            var detail = schedule.RestartsOldCode
+                ? $"options.{OldCodeRestarts.ServerOption}: true"
+                : $"options.sources: {string.Join(", ", schedule.Patch.SourceNames())}";
             if (await writes.Store("replace-schedule", schedule.Name, detail, () => grains.Book().Put(schedule)) is { } refused)
             {
                 return refused;
@@ -165,12 +184,12 @@ internal static class CoverageEndpoints
     private static async Task<CoverageView> View(IReadOnlyList<FleetMember> fleet, ScheduleBook book, IGrainFactory grains)
     {
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
-        var coverage = new Coverage(fleet, groups.GuestSettings, book);
+        var coverage = new Coverage(fleet, groups.GuestSettings, book, ServerMachine.Is);
         string[] schedules = [.. coverage.SchedulesOfYes().Select(change => change.Schedule.Name)];
         var watching = fleet.Where(member => member.Target is { Guest: null, Node.WatchesOnly: true });
         return new(coverage.Found, coverage.IsOpen, [.. coverage.Allows()], schedules, coverage.AgentsWithoutCommands())
         {
-            HasAgreed = book.Answers?.Values.Contains(true) is true,
+            HasAgreed = book.Answers?.Any(answer => answer.Value && answer.Key is not OldCodeRestarts.ServerOption) is true,
             Watching = [.. watching.Select(member => member.Name).Order(StringComparer.Ordinal)],
             WaysBack = WaysBack.Of(fleet, ProtectionScopes.TurnedOn(groups.Protections), askedFor: _ => null),
         };

@@ -26,6 +26,11 @@ internal static class PresetEndpoints
         JsonBody<PresetRequest> body, Requester who, HttpContext http, IGrainFactory grains, Previews previews, UpdateSources sources,
         TimeProvider clock, AnswerNotice notice)
     {
+        if (body.Value is { RebootServer: true, RestartGuests: not true })
+        {
+            return Problems.Invalid(new Dictionary<string, string[]> { ["reboot_server"] = ["It needs restart_guests."] });
+        }
+
         var book = await grains.Book().Get();
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
         var protectsAll = body.Value.Protect is true && who.Rights.Everywhere.HasFlag(Powers.Operate);
@@ -90,7 +95,7 @@ internal static class PresetEndpoints
         yield return new() { Name = "hosts", Action = "campaign", When = "first Saturday at 03:00", ApprovalHours = 18 };
         if (request.RestartGuests is true)
         {
-            yield return new()
+            var restarts = new ScheduleSpec
             {
                 Name = "restarts",
                 Action = "reboot",
@@ -99,6 +104,7 @@ internal static class PresetEndpoints
                 Filter = "proxmox_role=='guest'",
                 Options = new() { [OldCodeRestarts.Option] = JsonSerializer.SerializeToElement(true) },
             };
+            yield return request.RebootServer is true ? CoverageEndpoints.WithServerReboot(restarts) : restarts;
         }
     }
 

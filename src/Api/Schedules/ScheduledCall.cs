@@ -101,10 +101,14 @@ internal static class ScheduledCall
     private static (Schedule, IReadOnlyDictionary<string, string[]>) Reboot(Schedule schedule)
     {
         var options = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(schedule.Options)!;
-        options.Remove(OldCodeRestarts.Option, out var oldCode);
-        if (oldCode.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null or JsonValueKind.True or JsonValueKind.False))
+        var oldCode = options.GetValueOrDefault(OldCodeRestarts.Option);
+        foreach (var name in (string[])[OldCodeRestarts.Option, OldCodeRestarts.ServerOption])
         {
-            return (schedule, new Dictionary<string, string[]> { [OldCodeRestarts.Option] = ["It must be true or false."] });
+            if (options.Remove(name, out var value)
+                && value.ValueKind is not (JsonValueKind.Null or JsonValueKind.True or JsonValueKind.False))
+            {
+                return (schedule, new Dictionary<string, string[]> { [name] = ["It must be true or false."] });
+            }
         }
 
         var request = JsonBody<RebootRequest>.Parse(JsonSerializer.Serialize(options)) with { AgentId = "each" };

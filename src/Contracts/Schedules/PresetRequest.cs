@@ -7,6 +7,9 @@ public sealed record PresetRequest(string? TimeZone = null) : IAudited
     /// <summary>True for a third schedule. After Sunday's updates it restarts the containers and VMs that still run old code.</summary>
     public bool? RestartGuests { get; init; }
 
+    /// <summary>With <c>restart_guests</c>: true to also reboot the guest that the server runs in, after all others.</summary>
+    public bool? RebootServer { get; init; }
+
     /// <summary>True to turn protection on: a snapshot, or else a backup, for each guest whose method nobody has chosen.</summary>
     public bool? Protect { get; init; }
 }

@@ -121,6 +121,8 @@ internal static class ScheduleCommands
             "never", [nameof(ScheduleSpec.Options), nameof(PatchRequest.Protection), nameof(Protection.Rollback)]);
         fields.Flag("--old-code", "With the action reboot: also machines with old code, and each only if all in it comes back by itself.",
             true, nameof(ScheduleSpec.Options), OldCodeRestarts.Option);
+        fields.Flag("--reboot-server", "With --old-code: also reboot the guest that the server runs in, after all others.",
+            true, nameof(ScheduleSpec.Options), OldCodeRestarts.ServerOption);
         fields.List("--exclude", "A package or pattern to skip; may be repeated.",
             "PACKAGE", nameof(ScheduleSpec.Options), nameof(PatchRequest.Exclusions));
         fields.Flag("--disable", "Switch it off.", false, nameof(ScheduleSpec.Enabled));
@@ -173,6 +175,8 @@ internal static class ScheduleCommands
         fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", nameof(PresetRequest.TimeZone));
         fields.Flag("--restart-guests", "After Sunday's updates, restart the guests that still run old code.",
             true, nameof(PresetRequest.RestartGuests));
+        fields.Flag("--reboot-server", "With --restart-guests: also reboot the guest that the server runs in, after all others.",
+            true, nameof(PresetRequest.RebootServer));
         fields.Flag("--protect", "Turn protection on: a snapshot, or else a backup, before each update of a guest.",
             true, nameof(PresetRequest.Protect));
         const string Homelab = "guests on Sunday at 3; hosts on the first Saturday, with approval.";

@@ -96,6 +96,10 @@ public sealed record PatchOrder : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ChecksRestart { get; init; }
 
+    /// <summary>With <see cref="ChecksRestart"/>: whether the guest that the server runs in is rebooted too, after all others.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RebootsServer { get; init; }
+
     /// <summary>How long it may run, 1 to 86400 seconds.</summary>
     public int TimeoutSeconds { get; init; } = UsualTimeoutSeconds;
 

@@ -11,6 +11,9 @@ public static class OldCodeRestarts
     /// <summary>The option of a schedule with the action <c>reboot</c>.</summary>
     public const string Option = "old_code";
 
+    /// <summary>The option with which such a schedule also reboots the guest that the server runs in, after all others.</summary>
+    public const string ServerOption = "reboot_server";
+
     // An agent reports the old code of a container some seconds after its update.
     private static readonly TimeSpan Reported = TimeSpan.FromMinutes(1);
 

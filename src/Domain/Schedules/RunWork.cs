@@ -24,6 +24,7 @@ public static class RunWork
             IsScheduledCheck = run.Schedule.Action is ScheduleAction.Check,
             ExploitedOnly = run.Schedule.Patch.ExploitedOnly || run.Schedule.IsExploitedOnly, // an older silo drops the first
             RestartsNoService = run.Schedule.Patch.RestartsNoService || RestartsNoService(run.Schedule),
+            RebootsServer = run.Schedule.RebootsServer is true,
         },
         Restart = run.Schedule.RestartReason,
         CreatedAt = now,

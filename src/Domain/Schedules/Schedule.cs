@@ -43,6 +43,13 @@ public sealed record Schedule
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public MachineChoice? Chosen { get; init; }
 
+    /// <summary>
+    /// The filter from an answer of release 05759771 that the last <c>PUT</c> sent back, so that a retry is read the same way although
+    /// <see cref="Chosen"/> has changed. It selects nothing.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? EchoedFilter { get; init; }
+
     /// <summary>Only members of any of these groups; empty for all.</summary>
     public IReadOnlyList<string> Groups { get; init; } = [];
 
@@ -107,6 +114,25 @@ public sealed record Schedule
     /// <summary>True when it restarts the machines with old code too, and each only if all in it comes back by itself.</summary>
     [JsonIgnore]
     public bool RestartsOldCode => Patch.ChecksRestart;
+
+    /// <summary>
+    /// Whether a schedule with <see cref="RestartsOldCode"/> may reboot the server's own guest; null until somebody has decided. It is
+    /// read from the options, because a silo of an older release keeps those.
+    /// </summary>
+    [JsonIgnore]
+    public bool? RebootsServer
+    {
+        get
+        {
+            using var options = JsonDocument.Parse(Options);
+            if (!options.RootElement.TryGetProperty(OldCodeRestarts.ServerOption, out var value) || value.ValueKind is JsonValueKind.Null)
+            {
+                return null;
+            }
+
+            return value.ValueKind is JsonValueKind.True;
+        }
+    }
 
     internal TimeZoneInfo Zone => Zones.FindStored(TimeZone) ?? TimeZoneInfo.FindSystemTimeZoneById(TimeZone);
 

@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Readers;
@@ -11,12 +12,12 @@ using NannyOrleans.Readers;
 namespace NannyOrleans.Domain.Settings;
 
 /// <summary>
-/// One question for all that was found in guests and is not updated: VMs, images and helper scripts. Decides what a yes sets. What a person
-/// has set for a guest, a group or all is never asked about, and never changed.
+/// One question for all that was found in guests and is not updated: VMs, images and helper scripts, and the reboot of the server's own
+/// guest. Decides what a yes sets. What a person has set for a guest, a group or all is never asked about, and never changed.
 /// </summary>
 public sealed class Coverage
 {
-    /// <summary>The key of VMs in <see cref="ScheduleBook.Answers"/>. The other keys are the names of sources.</summary>
+    /// <summary>The key of VMs in <see cref="ScheduleBook.Answers"/>. Sources have their names as keys.</summary>
     public const string Vms = "vm";
 
     private const int MostNamed = 5;
@@ -27,12 +28,16 @@ public sealed class Coverage
     private readonly Dictionary<string, HashSet<string>> guestsBySchedule;
     private readonly FleetMember[] vms;
     private readonly FoundSource[] sources;
+    private readonly FleetMember[] servers;
 
     /// <summary>Looks at a fleet.</summary>
     /// <param name="fleet">All machines.</param>
     /// <param name="scopes">The guest settings by scope; null for none.</param>
     /// <param name="book">The schedules, and the earlier answers.</param>
-    public Coverage(IReadOnlyList<FleetMember> fleet, IReadOnlyDictionary<string, GuestSettings>? scopes, ScheduleBook book)
+    /// <param name="isServer">Recognises the guest that the server runs in; null when there is none.</param>
+    public Coverage(
+        IReadOnlyList<FleetMember> fleet, IReadOnlyDictionary<string, GuestSettings>? scopes, ScheduleBook book,
+        Func<Target, bool>? isServer = null)
     {
         this.scopes = scopes;
         this.book = book;
@@ -42,7 +47,16 @@ public sealed class Coverage
         vms = [.. guests.Where(IsUndecidedVm)];
         var ofKinds = FoundSources.Kinds.Select(kind => new FoundSource(kind, [.. guests.Where(member => IsLeftOut(member, kind))]));
         sources = [.. ofKinds.Where(source => source.Guests is not [])];
+
+        // After a yes, a schedule without the option is a person's choice.
+        var undecided = book.Schedules.Where(schedule => schedule is { RestartsOldCode: true, RebootsServer: null }).ToArray();
+        var mayAsk = undecided is not [] && AnswerTo(OldCodeRestarts.ServerOption) is not true;
+        servers = [.. guests.Where(member => mayAsk && isServer?.Invoke(member.Target) is true)];
+        SkippingServer = [.. undecided.Where(schedule => RunTargets.Chosen(schedule, servers).Any())];
     }
+
+    /// <summary>The schedules that select the server's own guest but skip its reboot, which a yes allows.</summary>
+    public IReadOnlyList<Schedule> SkippingServer { get; }
 
     /// <summary>What is not updated, such as <c>1 VM, 2 Compose projects, 1 helper script</c>; null when there is nothing.</summary>
     public string? Found
@@ -56,12 +70,22 @@ public sealed class Coverage
                 parts = parts.Prepend(Wording.Count(vms.Length, "VM"));
             }
 
+            if (SkippingServer is not [])
+            {
+                parts = parts.Append("1 NannyOrleans server (reboot after updates)");
+            }
+
             return Asked is [] ? null : string.Join(", ", parts);
         }
     }
 
     /// <summary>The keys that an answer is stored under.</summary>
-    public string[] Asked => [.. sources.Select(source => source.Kind.Name).Concat(vms is [] ? [] : [Vms])];
+    public string[] Asked =>
+    [
+        .. sources.Select(source => source.Kind.Name)
+            .Concat(vms is [] ? [] : [Vms])
+            .Concat(SkippingServer is [] ? [] : [OldCodeRestarts.ServerOption]),
+    ];
 
     /// <summary>True when something was found to whose kind nobody has said no.</summary>
     public bool IsOpen => Asked.Any(key => AnswerTo(key) is not false);
@@ -98,6 +122,12 @@ public sealed class Coverage
         if (WithHelperScripts.Where(IsPrivileged).ToArray() is [_, ..] privileged)
         {
             yield return $"In a privileged container, a script can take over the host: {Names(privileged)}.";
+        }
+
+        foreach (var schedule in SkippingServer)
+        {
+            yield return $"The schedule {schedule.Name} also reboots {Names(servers)}, which the server runs in, when it uses outdated "
+                + "libraries. That guest goes last, and the dashboard is unavailable until it has booted.";
         }
     }
 

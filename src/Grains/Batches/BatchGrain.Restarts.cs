@@ -13,6 +13,7 @@ internal sealed partial class BatchGrain
     private static readonly TimeSpan LookAgainAfter = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<JobId, (string Reason, DateTimeOffset At)> unready = [];
+    private readonly HashSet<JobId> rebootsOfServer = [];
 
     private bool WasLookedAtLately(JobId restart) =>
         unready.TryGetValue(restart, out var last) && (clock.GetUtcNow() - last.At).Duration() < LookAgainAfter;

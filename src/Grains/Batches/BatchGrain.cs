@@ -245,6 +245,12 @@ internal sealed partial class BatchGrain(
                 return (target.Operation, gone is not null, gone);
             }
 
+            // The server's own guest is recognised at its first turn. From the next tick on, it waits for the others.
+            if (stored.State.Order!.RebootsServer && ServerMachine.Is(found) && rebootsOfServer.Add(target.Operation))
+            {
+                return (target.Operation, false, null);
+            }
+
             var entry = await Prepare(stored.State, target, found);
             if (!entry.IsRefused && entry.Value.Operation.Work is WorkKind.Restart)
             {
@@ -288,7 +294,7 @@ internal sealed partial class BatchGrain(
             }
 
             var scopes = (await GrainFactory.GetGrain<IGroupsGrain>(0).All()).Protections;
-            return CheckedRestarts.Of(restart.Value, found, scopes, target.Groups ?? []);
+            return CheckedRestarts.Of(restart.Value, found, scopes, target.Groups ?? [], rebootsOfServer.Contains(target.Operation));
         }
 
         // A person may update a machine that is worse, to fix it. If that has not helped, nothing more is installed on top.

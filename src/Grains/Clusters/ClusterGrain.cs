@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Net.NetworkInformation;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using NannyOrleans.Domain;
@@ -229,7 +227,7 @@ internal sealed partial class ClusterGrain(
         await Gather();
         var now = clock.GetUtcNow();
         watchedUntil = pace is null ? watchedUntil : now + WatchedFor;
-        var server = ClusterPictures.ServerOf(index, Macs.Value);
+        var server = ClusterPictures.ServerOf(index, ServerMachine.Macs);
         return new(ClusterPictures.Of(index, pace, now, server?.Seen.Vmid), server?.Node);
     }
 
@@ -410,10 +408,6 @@ internal sealed partial class ClusterGrain(
 
     // A campaign that runs looks far more often.
     private static readonly TimeSpan WatchedFor = TimeSpan.FromMinutes(1);
-
-    private static readonly Lazy<IReadOnlySet<string>> Macs = new(() => NetworkInterface.GetAllNetworkInterfaces()
-        .Select(one => one.GetPhysicalAddress().GetAddressBytes()).Where(bytes => bytes.Length is 6)
-        .Select(bytes => string.Join(':', bytes.Select(one => one.ToString("x2", CultureInfo.InvariantCulture)))).ToHashSet(StringComparer.Ordinal));
 
     // A server that has just started compiles the code that reads a node, which takes seconds on a busy machine.
     private static readonly TimeSpan FirstReadLimit = TimeSpan.FromSeconds(10);

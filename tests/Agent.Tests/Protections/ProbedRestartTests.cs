@@ -62,9 +62,10 @@ public sealed class ProbedRestartTests
         var clock = TimeProvider.System;
         host.Command("sh", $"""
             [ "$3" = restart-check ] || exec /bin/sh "$@"
-            printf '%s\n' "$2" | /bin/sh -n && [ "$5" = db,mail ] && printf '{answer}'
+            printf '%s\n' "$2" | /bin/sh -n && [ "$5 $6" = 'db,mail allowed' ] && printf '{answer}'
             """);
-        var job = new RebootGuest(JobId.Parse(RunningAgent.AgentUlid), 60, new(100)) { RestartCheck = new(["db", "mail"]) };
+        var check = new RestartCheck(["db", "mail"]) { AllowsServer = true };
+        var job = new RebootGuest(JobId.Parse(RunningAgent.AgentUlid), 60, new(100)) { RestartCheck = check };
         var entry = new JobJournal(host.Host, clock).Add(job);
         var journal = new JobSteps(host.Host, entry, clock, default);
         await journal.Once("before", () => Task.FromResult(new Evidence { Before = [new(ProbeResult.Guest, "no answer")] }));

@@ -1,3 +1,4 @@
+using System.Net.NetworkInformation;
 using System.Text.Json.Nodes;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Contracts.Schedules;
@@ -100,6 +101,29 @@ public sealed partial class ScheduleTests
 
         const string Wrong = """{"name":"wrong","action":"reboot","when":"daily 04:00","options":{"old_code":"yes"}}""";
         Assert.Contains("options.old_code", (await Admin.PostLikeCurl("/api/schedules", Wrong)).Is(400).Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_servers_own_guest_is_rebooted_only_after_a_yes_or_with_the_presets_option()
+    {
+        await GoToNextTuesday();
+        var card = NetworkInterface.GetAllNetworkInterfaces().Select(one => one.GetPhysicalAddress().GetAddressBytes());
+        var mac = string.Join(':', card.First(bytes => bytes.Length is 6).Select(part => $"{part:x2}"));
+        await fleet.AddCluster(1, Guest("own-guest") with { Networks = [new("net0", mac, null, null)] });
+        await fleet.Add("presets/homelab", """{"restart_guests":true}""");
+        Assert.Equal("""{"old_code":true}""", await ReadOptions());
+
+        await fleet.Until(() => Admin.Get("/api/coverage"), answer => answer.Body.Contains("own-guest"), "the question");
+        await fleet.Add("coverage", """{"update":true}""");
+        Assert.Equal("""{"old_code":true,"reboot_server":true}""", await ReadOptions());
+
+        (await Admin.Send("DELETE", "/api/schedules/restarts")).Is(204);
+        (await Admin.PostLikeCurl("/api/presets/homelab", """{"reboot_server":true}""")).NamesField("reboot_server");
+        await fleet.Ctl("schedule", "preset", "--restart-guests", "--reboot-server");
+        Assert.Equal("""{"old_code":true,"reboot_server":true}""", await ReadOptions());
+
+        async Task<string> ReadOptions() =>
+            JsonNode.Parse((await Admin.Get("/api/schedules/restarts")).Is(200).Body)!["spec"]!["options"]!.ToJsonString();
     }
 
     private static void AssertIsPlainUpdate(PatchJob job)

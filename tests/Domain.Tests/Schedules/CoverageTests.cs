@@ -40,6 +40,29 @@ public sealed class CoverageTests
         Assert.Equal(["pve1"], coverage.AgentsWithoutCommands());
     }
 
+    [Theory]
+    [InlineData("{}", null, null, true)]
+    [InlineData("{}", null, false, false)]
+    [InlineData("{}", null, true, false)]
+    [InlineData("{}", "name=='web'", null, false)]
+    [InlineData("""{"reboot_server":false}""", null, null, false)]
+    [InlineData("""{"reboot_server":true}""", null, null, false)]
+    public void The_reboot_of_the_servers_guest_is_offered_until_somebody_decides(string options, string? filter, bool? answer, bool isOpen)
+    {
+        var server = Member(Container(104, "nanny"));
+        var patch = Scheduled.Daily.Patch with { ChecksRestart = true };
+        var reboots = Scheduled.Daily with { Action = ScheduleAction.Reboot, Patch = patch, Options = options, Filter = filter };
+        var book = new ScheduleBook { Schedules = [reboots] };
+        if (answer is { } isYes)
+        {
+            book = book.WithAnswer([OldCodeRestarts.ServerOption], isYes);
+        }
+
+        var coverage = new Coverage([server, Member(Container(105, "web"))], null, book, target => target.Id == server.Target.Id);
+
+        Assert.Equal(isOpen, coverage.IsOpen);
+    }
+
     [Fact]
     public void After_a_yes_nothing_is_left_to_ask_and_a_later_schedule_gets_the_sources()
     {

@@ -94,7 +94,7 @@ internal static partial class Stored
         ["schedule-book"] = new ScheduleBook
         {
             Revision = 3,
-            Schedules = [Weekly with { Chosen = new(["web"], ["acme"], ["wiki"]) }],
+            Schedules = [Weekly with { Chosen = new(["web"], ["acme"], ["wiki"]), EchoedFilter = "(tags=='web')" }],
             Freezes =
             [
                 new("holidays", [new(Noon, Noon.AddDays(1))])

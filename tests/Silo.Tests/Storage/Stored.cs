@@ -418,6 +418,7 @@ internal static partial class Stored
                 Rehearse = true,
                 PauseHa = true,
                 ChecksRestart = true,
+                RebootsServer = true,
                 Download = true,
                 KeepDownloadUntil = Noon.AddDays(1),
                 Plan = new(Running.Id, new string('c', 64))
