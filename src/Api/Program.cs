@@ -42,7 +42,6 @@ using NannyOrleans.Api.Topologies;
 using NannyOrleans.Api.Updates;
 using NannyOrleans.Api.Upgrades;
 using NannyOrleans.Api.Vulnerabilities;
-using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Contracts.Topologies;
 using NannyOrleans.Protocol;
 using NannyOrleans.Silo;
@@ -141,8 +140,7 @@ static WebApplication Build(string[] args)
         json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower;
         json.SerializerOptions.DictionaryKeyPolicy = null;
         json.SerializerOptions.TypeInfoResolver = json.SerializerOptions.TypeInfoResolver!
-            .WithAddedModifier(FailureCures.Add).WithAddedModifier(ReleasedForms.AddWhole).WithAddedModifier(ScheduleSpec.ShowWholeFilter)
-            .WithAddedModifier(PublishedLedger.Limit);
+            .WithAddedModifier(FailureCures.Add).WithAddedModifier(ReleasedForms.AddWhole).WithAddedModifier(PublishedLedger.Limit);
         json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict; // answers have numbers, and the OpenAPI document says so
     });
     builder.Services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);

@@ -41,7 +41,7 @@ public sealed class SchedulePageTests(Installation installation)
         await Expect(page.GetByRole(AriaRole.Row, new() { Name = "tag nightly" })).ToContainTextAsync("Frozen until");
         var spec = (await installation.Server.Get("/api/schedules/new"))["spec"]!;
         Assert.Equal(
-            ("nightly", "(tags=='nightly')", "daily at 03:00"), ($"{spec["tags"]![0]}", (string?)spec["filter"], $"{spec["when"]}"));
+            ("nightly", null, "daily at 03:00"), ($"{spec["tags"]![0]}", (string?)spec["filter"], $"{spec["when"]}"));
         Assert.True((bool?)spec["options"]!["security_only"]);
         Assert.Equal("""["packages","compose"]""", spec["options"]!["sources"]!.ToJsonString());
 

@@ -39,13 +39,14 @@ internal static class ReleasedForms
                 "tries", "probes", "ignore",
             ],
             ["look_again_seconds", "never_restart"],
+            ["keep_backups"],
         ],
         ["AlertLimits"] =
         [
             ["load_percent", "memory_percent", "disk_percent", "minutes", "security_days", "other_days", "backup_days"],
             ["exploited_days"],
         ],
-        ["GuestSettings"] = [["guest_agent", "allow_commands", "ask_forges", "applications", "before", "after"]],
+        ["GuestSettings"] = [["guest_agent", "allow_commands", "ask_forges", "applications", "before", "after"], [], ["ask_registries"]],
     };
 
     /// <summary>True for a type that has more fields than in its first release, or may get them.</summary>
@@ -81,8 +82,12 @@ internal static class ReleasedForms
     }
 
     /// <summary>True for a body that names all fields of the first form, as a generated client does that sends back an answer.</summary>
-    public static bool NamesFirstForm(Type type, IEnumerable<string> sent) =>
-        !Forms[type.Name][0].Except(sent, StringComparer.OrdinalIgnoreCase).Any();
+    public static bool NamesFirstForm(Type type, IEnumerable<string> sent)
+    {
+        // A schedule's answer has so many other fields that it is recognised even if the client leaves out nulls.
+        string[] optional = type.Name is "ScheduleSpec" ? ["filter", "approval_hours", "follows"] : [];
+        return !Forms[type.Name][0].Except(optional).Except(sent, StringComparer.OrdinalIgnoreCase).Any();
+    }
 
     /// <summary>True for a field that 83b182da has removed when a body left it out.</summary>
     public static bool GoesWhenLeftOut(Type type, string field) => Forms[type.Name].Take(2).Any(form => form.Contains(field));

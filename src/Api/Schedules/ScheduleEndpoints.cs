@@ -112,13 +112,17 @@ internal static class ScheduleEndpoints
         var errors = new Dictionary<string, string[]>();
         var book = await grains.Book().Get();
         var rules = await grains.ReadGroups();
-        var spec = Replacing(ScheduleSpec.Of(before), body, notice);
+        var stored = ScheduleSpec.Of(before);
+        var isEchoed = IsEchoed(body.Value.Filter, before);
+        body.KeepUnnamed(stored, notice, wasRead: isEchoed);
+        var spec = isEchoed ? body.Value with { Filter = stored.Filter } : body.Value;
         var schedule = await spec.Read(errors, before, book, rules, who, grains, sources, clock);
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);
         }
 
+        schedule = schedule with { EchoedFilter = isEchoed ? body.Value.Filter : null };
         var saved = await schedule.Judge(before, book, who, grains);
         if ((saved.Problem ?? (await grains.Book().Put(schedule)).ToResult()) is { } refused)
         {
@@ -211,18 +215,10 @@ internal static class ScheduleEndpoints
         return (found, null);
     }
 
-    // The filter of an answer stands for the whole choice. Sent back unchanged, it keeps that choice; any other filter replaces it.
-    private static ScheduleSpec Replacing(ScheduleSpec stored, JsonBody<ScheduleSpec> body, AnswerNotice notice)
-    {
-        if (stored.WholeFilter() is { } shown && body.Value.Filter == shown)
-        {
-            body.KeepUnnamed(stored, notice, wasRead: true);
-            return body.Value with { Filter = stored.Filter };
-        }
-
-        body.KeepUnnamed(stored with { Tags = null, Pools = null, Names = null }, notice);
-        return body.Value;
-    }
+    // True for a filter that release 05759771 answered for this schedule. Its shape alone is not enough, because a user can type the
+    // same shape, and ignoring a typed filter would select more machines.
+    private static bool IsEchoed(string? filter, Schedule stored) =>
+        filter is not null && (filter == stored.EchoedFilter || filter == ScheduleSpec.Of(stored).WholeFilter());
 
     internal static async Task<Preview?> PreviewOf(string name, Requester who, IGrainFactory grains, Previews previews)
     {

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 
@@ -32,7 +31,7 @@ public sealed record ScheduleSpec : IAudited, IJsonOnDeserialized
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string?>? Names { get; init; }
 
-    /// <summary>Only what a filter of <c>GET /api/agents</c> selects. In an answer, it includes tags, pools and names.</summary>
+    /// <summary>Only what a filter of <c>GET /api/agents</c> selects. It narrows the choice by tags, pools and names.</summary>
     public string? Filter { get => filter; init => filter = value; }
 
     /// <summary>Only members of any of these groups.</summary>
@@ -70,7 +69,7 @@ public sealed record ScheduleSpec : IAudited, IJsonOnDeserialized
 
     private MachineChoice? Choice => MachineChoice.Of(Texts(Tags), Texts(Pools), Texts(Names));
 
-    // Whoever knows tags, pools and names gets the schedule's own filter back.
+    // Takes the tags, pools and names out of a filter that release 05759771 answered.
     void IJsonOnDeserialized.OnDeserialized()
     {
         if (filter is ['(', .. var joined, ')'] && MachineChoice.Split(Choice, MachineChoice.And, joined) is (not null, var own))
@@ -79,19 +78,7 @@ public sealed record ScheduleSpec : IAudited, IJsonOnDeserialized
         }
     }
 
-    /// <summary>Makes answers show <see cref="WholeFilter"/>: to a program of 990dc8d, a null means all machines.</summary>
-    internal static void ShowWholeFilter(JsonTypeInfo type)
-    {
-        if (type.Type == typeof(ScheduleSpec))
-        {
-            var shown = type.Properties.Single(field => field.Name is "filter");
-            shown.Get = spec => ((ScheduleSpec)spec).WholeFilter() ?? ((ScheduleSpec)spec).Filter;
-        }
-    }
-
-    /// <summary>
-    /// Its tags, pools, names and filter as one filter; null without the first three. Its outer parentheses tell it from a typed one.
-    /// </summary>
+    /// <summary>The filter that release 05759771 answered, which included the tags, pools and names; null without those.</summary>
     internal string? WholeFilter() => Choice is { } choice ? $"({MachineChoice.Join(choice, MachineChoice.And, Filter)})" : null;
 
     internal static ScheduleSpec Of(Schedule schedule)

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Tests.Schedules;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Contracts.Schedules;
 
@@ -32,10 +33,11 @@ public sealed class ReadAndSaveTests(SharedServer shared)
             {"from":"2998-12-20","until":"2999-01-02","time_zone":"Europe/Berlin","clusters":["OWN"],"groups":["OWN"]}
             """),
         ["protection"] = new("/api/protections/{scope}", "group:OWN", """{"keep_days":9}""", """
-            {"method":"backup","look_again_seconds":0,"never_restart":["vault"],"probes":[{"url":"http://localhost/","status":204}]}
+            {"method":"backup","keep_backups":2,"look_again_seconds":0,"never_restart":["vault"],
+             "probes":[{"url":"http://localhost/","status":204}]}
             """),
         ["guest settings"] = new("/api/guest-settings/{scope}", "group:OWN", """{"ask_forges":true}""", """
-            {"allow_commands":false,"before":{"command":"true","timeout_seconds":9},
+            {"allow_commands":false,"ask_registries":true,"before":{"command":"true","timeout_seconds":9},
              "applications":[{"name":"a","version_command":"v","update_command":"u","repository":"https://forge.example.org/a/b"}]}
             """),
         ["limit"] = new("/api/alerts/limits/{scope}", "group:OWN", """{"minutes":5}""", """{"security_days":2,"exploited_days":1}"""),
@@ -107,6 +109,64 @@ public sealed class ReadAndSaveTests(SharedServer shared)
         }
     }
 
+    [Fact]
+    public void Each_PUT_route_is_tested_for_idempotence()
+    {
+        var routes = Document["paths"]!.AsObject().Where(path => path.Value!["put"] is not null).Select(path => path.Key);
+        var tested = Cases.Values.Select(known => known.Route).Union(ScheduleTests.ServerWidePuts.Select(row => row.Data.Item1));
+
+        Assert.Equal(routes.Order(StringComparer.Ordinal), tested.Order(StringComparer.Ordinal));
+    }
+
+    [Theory]
+    [MemberData(nameof(All))]
+    public async Task A_PUT_that_is_sent_twice_stores_the_same_as_one(string name)
+    {
+        var known = Cases[name];
+        await using var thing = await Thing.Make(shared, known);
+        var original = await thing.Reset(BodyOf(known, thing.Own));
+        var edited = original.DeepClone().AsObject();
+        var change = JsonNode.Parse(known.Change)!.AsObject().Single();
+        edited[change.Key] = change.Value!.DeepClone();
+        foreach (var list in (string[])["tags", "pools", "names", "held_packages", "never_restart"])
+        {
+            edited[list]?.AsArray().Add($"{thing.Own}-more");
+        }
+
+        var ofClients = Released.Where(body => body.Route == known.Route).Select(release => Cut(edited, release.Fields, sendsNulls: true)!);
+        foreach (var body in ofClients.Append(edited).DistinctBy(body => body.ToJsonString()))
+        {
+            await thing.Save(original);
+            await thing.Save(body);
+            var once = await thing.Read();
+
+            await thing.Save(body);
+
+            Assert.Equal(once.ToJsonString(), (await thing.Read()).ToJsonString());
+        }
+    }
+
+    [Theory]
+    [InlineData(null, "(tags=='docs'||pool=='shop'||name=='wiki')", null)]
+    [InlineData("os~'debian'", "((tags=='docs'||pool=='shop'||name=='wiki')&&(os~'debian'))", "os~'debian'")]
+    [InlineData(null, "(tags=='prod')", "(tags=='prod')")] // typed by a user, so ignoring it would select more machines
+    public async Task The_filter_that_05759771_answered_is_not_stored_as_a_typed_one(string? own, string sent, string? expected)
+    {
+        await using var thing = await Thing.Make(shared, Cases["schedule"]);
+        var body = await thing.Reset(BodyOf(Cases["schedule"], thing.Own));
+        body["filter"] = own;
+        await thing.Save(body);
+        body["filter"] = sent;
+        body["tags"] = new JsonArray("other");
+
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            await thing.Save(body);
+            var saved = await thing.Read();
+            Assert.Equal(("""["other"]""", expected), (saved["tags"]!.ToJsonString(), (string?)saved["filter"]));
+        }
+    }
+
     // A target's later fields have always stayed when they are left out. An empty text removes them.
     [Theory]
     [InlineData("schedule")]
@@ -161,8 +221,7 @@ public sealed class ReadAndSaveTests(SharedServer shared)
         var body = await thing.Reset(BodyOf(Cases["schedule"], thing.Own));
         var old = Cut(body, Released.First(release => release.Route == Cases["schedule"].Route).Fields, sendsNulls: false)!;
 
-        Assert.Equal("((tags=='docs'||pool=='shop'||name=='wiki')&&(os~'debian'))", old["filter"]!.ToString().Replace('"', '\''));
-        Assert.Equal("os~'debian'", new ApiAnswer(200, Encoding.UTF8.GetBytes(body.ToJsonString())).Read<ScheduleSpec>().Filter);
+        Assert.Equal("os~'debian'", (string?)old["filter"]);
         Assert.Contains("these fields stay: tags, pools, names, download_hours.", (await thing.Save(old)).Header("X-Notice"));
 
         old["Pools"] = new JsonArray("other");

@@ -33,6 +33,10 @@ public sealed partial class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet
     private readonly TaskCompletionSource<bool> release = new();
     private readonly TaskCompletionSource<Work> begun = new();
 
+    /// <summary>The routes and bodies of switches that would disturb the tests of the shared server.</summary>
+    public static TheoryDataRow<string, string>[] ServerWidePuts =>
+        [new("/api/pause", "{}"), new("/api/advisories", """{"download":false}""")];
+
     private Caller Admin => fleet.Admin;
 
     public async ValueTask DisposeAsync()
@@ -46,6 +50,18 @@ public sealed partial class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet
         }
 
         fleet.Done.Clear();
+    }
+
+    [Theory]
+    [MemberData(nameof(ServerWidePuts))]
+    public async Task A_PUT_of_a_switch_that_is_sent_twice_stores_the_same_as_one(string route, string body)
+    {
+        Assert.InRange((await Admin.Send("PUT", route, Encoding.UTF8.GetBytes(body))).Status, 200, 204);
+        var once = (await Admin.Get(route)).Is(200).Body;
+
+        Assert.InRange((await Admin.Send("PUT", route, Encoding.UTF8.GetBytes(body))).Status, 200, 204);
+
+        Assert.Equal(once, (await Admin.Get(route)).Is(200).Body);
     }
 
     [Fact]
