@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using NannyOrleans.Api.Tests.Schedules;
+using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Protocol.Jobs;
@@ -49,15 +50,8 @@ public sealed class AlertTests
     }
 
     // Most metrics appear with their first value, so this needs a server that has run a campaign.
-    private static async Task The_metrics_of_all_releases_are_there(SimulatedFleet fleet)
-    {
-        var files = Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Golden", "api"), "*.metrics.txt");
-        var released = files.SelectMany(File.ReadLines).Distinct().ToArray();
-        var scrape = (await fleet.Admin.Get("/metrics")).Is(200).Body;
-
-        Assert.NotEmpty(released);
-        Assert.All(released, nameAndType => Assert.Contains($"# TYPE {nameAndType}\n", scrape));
-    }
+    private static async Task The_metrics_of_all_releases_are_there(SimulatedFleet fleet) =>
+        ReleasedMetrics.AssertAreIn((await fleet.Admin.Get("/metrics")).Is(200).Body, aboutAdvisories: false);
 
     private static async Task A_token_near_its_end_is_an_alert(SimulatedFleet fleet)
     {

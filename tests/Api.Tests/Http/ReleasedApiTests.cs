@@ -14,6 +14,7 @@ public sealed class ReleasedApiTests(SharedServer shared)
     [InlineData("0.1.0-38e5b6a.txt")]
     [InlineData("0.1.0-990dc8d.txt")]
     [InlineData("0.1.0-83b182da.txt")]
+    [InlineData("0.1.0-05759771.txt")]
     public async Task Routes_parameters_fields_and_values_of_a_release_are_there_and_requests_need_no_more(string release)
     {
         var file = Path.Combine(AppContext.BaseDirectory, "Golden", "api", release);
@@ -32,7 +33,7 @@ public sealed class ReleasedApiTests(SharedServer shared)
     public async Task Answers_have_no_more_of_the_ledger_than_was_released()
     {
         string[] ledger = ["PatchState", "FailedPatch", "LedgerMark", "Aftercare", "InstalledLists", "ListSeen"];
-        var file = Path.Combine(AppContext.BaseDirectory, "Golden", "api", "0.1.0-83b182da.txt");
+        var file = Path.Combine(AppContext.BaseDirectory, "Golden", "api", "0.1.0-05759771.txt");
         var released = await File.ReadAllLinesAsync(file, TestContext.Current.CancellationToken);
         var now = Shape(shared.Document.Json).Where(line => ledger.Contains(line.Split('.')[0])).ToArray();
 

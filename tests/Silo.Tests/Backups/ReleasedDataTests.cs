@@ -16,8 +16,12 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
     [InlineData("0.1.0-38e5b6a-postgres", "t8aZU9yTcfbRSQz29uJt", "2026-12-24 12:00:00", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("0.1.0-990dc8d", "h53T7e6ZsJEGMcxZktHw", "2026-12-25 22:38:00", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("0.1.0-990dc8d-postgres", "h53T7e6ZsJEGMcxZktHw", "2026-12-25 22:38:00", "0.1.0-990dc8d")]
+    [InlineData("0.1.0-83b182da", "h53T7e6ZsJEGMcxZktHw", "2026-12-29 03:52:00", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData(
-        "0.1.0-83b182da-postgres", LastRelease.Password, LastRelease.Time, "0.1.0-83b182da", Traits = [TestSize.Trait, TestSize.Long])]
+        "0.1.0-83b182da-postgres", "h53T7e6ZsJEGMcxZktHw", "2026-12-29 03:52:00", "0.1.0-83b182da",
+        Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData(
+        "0.1.0-05759771-postgres", LastRelease.Password, LastRelease.Time, LastRelease.Name, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_backup_of_a_release_says_what_its_server_said(
         string release, string password, string time, string? answersOf = null)
     {
@@ -26,6 +30,11 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
         await server.Start(release, password, time, isDump ? await postgres.NewDatabase() : string.Empty);
 
         await AssertSaysWhatWasSaid(server, answersOf ?? release);
+        if (File.Exists(Path.Combine(RestoredRelease.FolderOf(release), "export.yml")))
+        {
+            await AssertSelectsSameMachines(server, release);
+            await AssertExportChangesNothing(server, release);
+        }
     }
 
     [Fact]
@@ -33,10 +42,16 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
         await AssertSaysWhatWasSaid(await last.Server(), LastRelease.Name);
 
     [Fact]
-    public async Task The_schedules_of_the_last_release_select_the_same_machines()
+    public async Task The_schedules_of_the_last_release_select_the_same_machines() =>
+        await AssertSelectsSameMachines(await last.Server(), LastRelease.Name);
+
+    [Fact]
+    public async Task The_export_of_the_last_release_applies_to_its_data_without_a_difference() =>
+        await AssertExportChangesNothing(await last.Server(), LastRelease.Name);
+
+    private static async Task AssertSelectsSameMachines(RestoredRelease server, string release)
     {
-        var server = await last.Server();
-        var released = await File.ReadAllLinesAsync(Path.Combine(RestoredRelease.FolderOf(LastRelease.Name), "selected.txt"));
+        var released = await File.ReadAllLinesAsync(Path.Combine(RestoredRelease.FolderOf(release), "selected.txt"));
 
         var selected = new List<string>();
         foreach (var name in (await server.Get("schedules")).AsArray().Select(schedule => $"{schedule!["name"]}"))
@@ -48,12 +63,11 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
         Assert.Equal(released, selected);
     }
 
-    [Fact]
-    public async Task The_export_of_the_last_release_applies_to_its_data_without_a_difference()
+    private static async Task AssertExportChangesNothing(RestoredRelease server, string release)
     {
-        var export = Path.Combine(RestoredRelease.FolderOf(LastRelease.Name), "export.yml");
+        var export = Path.Combine(RestoredRelease.FolderOf(release), "export.yml");
 
-        var (code, lines) = await (await last.Server()).Ctl("apply", "--file", export, "--prune", "--dry-run");
+        var (code, lines) = await server.Ctl("apply", "--file", export, "--prune", "--dry-run");
 
         Assert.True(code is 0 && lines.Contains("Nothing to change."), string.Join('\n', lines));
     }
@@ -77,7 +91,11 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
             }
         }
 
-        Assert.True(lost is [], string.Join('\n', lost));
+        // A wrong answer of a release is listed with both its old and its corrected value, so that neither can change unnoticed.
+        var corrections = Path.Combine(RestoredRelease.FolderOf(release), "corrected.txt");
+        var corrected = File.Exists(corrections) ? await File.ReadAllLinesAsync(corrections) : [];
+        var unexpected = lost.Except(corrected).Concat(corrected.Except(lost).Select(line => $"Not corrected: {line}")).ToArray();
+        Assert.True(unexpected is [], string.Join('\n', unexpected));
     }
 
     // The items of a list by their ids, or by their places where they have none. Any other answer is one item.
@@ -113,16 +131,10 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
         text, @"(\d+) updated, (\d+) had nothing",
         both => $"{Convert.ToInt32(both.Groups[1].Value, 10) + Convert.ToInt32(both.Groups[2].Value, 10)} updated");
 
-    /// <summary>A schedule's filter includes its tags, pools and names, as in 990dc8d. 83b182da showed it without them.</summary>
-    private static bool IsWholeFilter(JsonNode? then, JsonNode? now, string path) =>
-        path.StartsWith("schedules ", StringComparison.Ordinal) && path.EndsWith(".spec.filter", StringComparison.Ordinal)
-        && $"{now}" is ['(', .., ')'] && $"{now}".Contains($"{then}", StringComparison.Ordinal);
-
     /// <summary>What is not there any more or says something else. There may be more than there was.</summary>
     private static IEnumerable<string> Lost(JsonNode? then, JsonNode? now, string path) => (then, now) switch
     {
         _ when OfThisMoment().IsMatch(path) => [],
-        _ when IsWholeFilter(then, now, path) => [],
         (JsonValue, JsonValue) when Advice().IsMatch(path) => [],
         (JsonValue, JsonValue) when RunInWords().IsMatch(path)
             && $"{then}".Replace(" patched", " updated") == AllAsUpdated($"{now}") => [],
@@ -132,6 +144,6 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
                 : [$"{path}.{field.Key} is gone"]),
         (JsonArray items, JsonArray others) when items.Count == others.Count =>
             items.Zip(others).SelectMany((pair, at) => Lost(pair.First, pair.Second, $"{path}[{at}]")),
-        _ => JsonNode.DeepEquals(then, now) ? [] : [$"{path}: {then?.ToJsonString()} is {now?.ToJsonString()}"],
+        _ => JsonNode.DeepEquals(then, now) ? [] : [$"{path}: {then?.ToJsonString()} is {now?.ToJsonString() ?? "null"}"],
     };
 }
