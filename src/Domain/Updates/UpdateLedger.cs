@@ -287,6 +287,12 @@ public static partial class UpdateLedger
             return null;
         }
 
+        // Cancelling says nothing about the machine, so the earlier result stays until it is too old.
+        if (check.Status is OperationStatus.Cancelled)
+        {
+            return null;
+        }
+
         var summary = Unknown(check);
         if (check is { Failure: null, Findings: { } found })
         {

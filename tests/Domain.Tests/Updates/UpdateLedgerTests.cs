@@ -33,6 +33,14 @@ public sealed class UpdateLedgerTests
     }
 
     [Fact]
+    public void Cancelling_a_running_check_keeps_the_earlier_result()
+    {
+        var known = UpdateLedger.Take(Nothing, Check(1, minute: 0, Nginx));
+
+        Assert.Same(known, UpdateLedger.Take(known, Ended(2, PatchMode.DryRun, minute: 4, JobOutcome.Cancelled, "")));
+    }
+
+    [Fact]
     public void What_ended_earlier_and_is_reported_late_changes_nothing()
     {
         var known = UpdateLedger.Take(Nothing, Check(1, minute: 10, Nginx));
