@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Batches;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
@@ -65,6 +66,36 @@ public sealed class DownloadScenarioTests : IAsyncLifetime
         await fleet.Pass(TimeSpan.FromSeconds(2));
         Assert.Equal("Downloaded for 2 of 2 machines", (await Ended(schedule)).Text);
         Assert.Equal(4, downloads.Count);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_fix_that_appears_shortly_before_a_window_is_released_by_its_download_or_plan(bool needsApproval)
+    {
+        await fleet.AddCluster(1, Guest("shop"));
+        fleet.Probes = (_, _) => new() { Failed = [new("tcp port 80", ProbeResult.Gone)], RolledBack = true };
+        await fleet.End(await fleet.Install("shop"));
+        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
+        Assert.Single(await holds.All());
+        fleet.Publish("openssl");
+        const string Fixed = """
+            {"mode":"dry-run","packages":[],"kept_back":[],"removed":[],"failed":[],
+            "held":[{"name":"openssl","reason":"excluded","from":"0","to":"2"}]}
+            """;
+        fleet.OtherSources = (_, job) => job is PatchJob { Mode: PatchMode.DryRun, Exclusions: ["openssl"] }
+            ? Task.FromResult(new JobReport(job.Id, JobOutcome.Succeeded, null) { StandardOutput = Fixed })
+            : null;
+
+        var schedule = await fleet.Add(fleet.Nightly() with { ApprovalLead = needsApproval ? TimeSpan.FromHours(2) : null });
+        var window = fleet.NextWindow(schedule);
+        await fleet.SetClockTo(window.AddHours(-2));
+
+        await fleet.Until(holds.All, all => all.Count is 0, "the release of the hold");
+        if (needsApproval)
+        {
+            Assert.Equal(1, Assert.Single((await fleet.Run(schedule, window, RunStatus.AwaitingApproval)).Targets).Packages);
+        }
     }
 
     [Fact]

@@ -104,7 +104,7 @@ public static class PatchEntries
             return entry;
         }
 
-        var looksPastVersions = entry.Operation is { IsRoutine: true, Work: not WorkKind.Download };
+        var looksPastVersions = HeldVersions.IgnoresHolds(entry.Operation);
         var excluded = holding.Where(hold => hold.Versions is null || !looksPastVersions).SelectMany(hold => hold.PackageNames)
             .Where(name => SourcePatterns.Reaches(name, source));
         string[] exclusions = [.. job.Exclusions.Concat(excluded).Distinct(StringComparer.Ordinal)];

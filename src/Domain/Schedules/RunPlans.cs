@@ -19,6 +19,9 @@ public static class RunPlans
 
     private const int MostRounds = 5;
 
+    // A hold is released a moment after its check has ended, so the second round may still get it.
+    private const int RoundsForReleases = 2;
+
     /// <summary>Asks for a dry run of each target without a plan; when all have one, the run is planned.</summary>
     public static ScheduleRun Continue(ScheduleRun run, DateTimeOffset now, Func<JobId> next)
     {
@@ -81,7 +84,13 @@ public static class RunPlans
                 return target.Skip(new(JobCode.UpgradeBlocked, $"{blocking.Message} {blocking.Cure}"));
             }
 
+            // This check has released a hold, so another round adds the fixed version to the plan.
             var listed = check.Findings!;
+            if (run.Round <= RoundsForReleases && HeldVersions.FindSuperseded(check, listed).Any())
+            {
+                return target;
+            }
+
             var unversioned = WithoutVersion(check);
             if (versions is not null)
             {

@@ -154,7 +154,7 @@ internal sealed partial class NodeGrain
     // Before the job is closed, so that a crash repeats it.
     private async Task AfterProtection(OutboxEntry entry, OperationRecord ended)
     {
-        if (HeldVersions.Watches(ended) || RollbackHolds.MayShowInstalled(ended))
+        if (HeldVersions.CanRelease(ended) || RollbackHolds.MayShowInstalled(ended))
         {
             await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Release(ended);
         }

@@ -64,6 +64,27 @@ public sealed class ProtectionTests
         Assert.Equal(["web", "tls"], Assert.Single(RollbackHolds.Release([hold with { Versions = null }], newer)).PackageNames);
     }
 
+    [Theory]
+    [InlineData(WorkKind.Check, "excluded", "3", true)]
+    [InlineData(WorkKind.Download, "excluded", "3", true)]
+    [InlineData(WorkKind.Check, "excluded", "2", false)]
+    [InlineData(WorkKind.Check, "excluded", null, false)]
+    [InlineData(WorkKind.Check, "preference", "3", false)]
+    public void A_manual_check_and_a_download_obey_a_hold_and_release_it_when_a_newer_version_is_available(
+        WorkKind work, string reason, string? available, bool isReleased)
+    {
+        var hold = RollbackHolds.Of(Some.Operation(), [End(Some.Entry(1, PatchMode.Apply), "apply", web: "2")], [], Some.Noon)!;
+        var asked = Some.Entry(2).From(OperationOrigin.Person);
+        var entry = PatchEntries.Merge(asked with { Operation = asked.Operation with { Work = work } }, [hold]).Value!;
+        Assert.Equal(["web", "tls"], ((PatchJob)entry.Job).Exclusions);
+
+        var found = new PatchFindings(PatchMode.DryRun, [], [], [], [], [], false, [], null) { Held = [new("web", reason) { To = available }] };
+        var ended = entry.Operation with { Status = OperationStatus.Succeeded, Findings = HeldVersions.Sift(entry.Operation, found) };
+
+        Assert.Equal(isReleased ? ["tls"] : ["web", "tls"], Assert.Single(RollbackHolds.Release([hold], ended)).PackageNames);
+        Assert.Equal(isReleased, ended.Findings!.Warnings.Any(warning => warning.Contains("web 3", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void Releasing_one_package_of_a_rollback_leaves_the_others_held_until_their_next_version()
     {
