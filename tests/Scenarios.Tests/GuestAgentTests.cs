@@ -1,6 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Inventories;
@@ -41,6 +43,42 @@ public sealed class GuestAgentTests
             var settings = fleet.Services.GetRequiredService<PatchSettings>();
             return (await fleet.Grains.PreparePatch(settings, fleet.NewId(), await fleet.Machine("taken"), order, fleet.Now)).Refusal?.Code;
         }
+    }
+
+    [Theory]
+    [InlineData("batch")]
+    [InlineData("schedule")]
+    [InlineData("campaign")]
+    public async Task Silent_guest_agents_are_queried_once_more_before_their_VMs_are_skipped(string entryPoint)
+    {
+        await using var fleet = await InProcessFleet.Start();
+        var dead = Vm("dead") with { Os = null };
+        var mail = Vm("mail");
+        await fleet.AddCluster(1, dead, mail with { Os = null });
+        await fleet.Grains.GetGrain<IGroupsGrain>(0).SetGuestSettings("default", new() { GuestAgent = GuestAgentUse.Updates });
+        var agent = fleet.Agents[0];
+        var queriesOfDead = 0;
+        agent.OnDiscover = ask =>
+        {
+            agent.Host.Says = report => report with { AskedAt = ask.AskedAt };
+            queriesOfDead += ask.Vmid == dead.Vmid ? 1 : 0;
+            if (ask.Vmid == mail.Vmid)
+            {
+                agent.Host.Guests = [dead, mail];
+            }
+        };
+
+        var schedule = fleet.Nightly();
+        if (entryPoint is "campaign")
+        {
+            var order = new CampaignOrder(PatchMode.Apply, "admin") { Guests = GuestsFirst.All, Limits = new() { SettleSeconds = 0 } };
+            schedule = schedule with { Action = ScheduleAction.Campaign, Campaign = order };
+        }
+
+        await (entryPoint is "batch" ? fleet.Batch(PatchMode.Apply) : fleet.RunNow(await fleet.Add(schedule)));
+
+        Assert.Equal("mail", Assert.Single(fleet.Done, work => work.Job is PatchVm).Name);
+        Assert.Equal(1, queriesOfDead);
     }
 
     private static GuestSeen Vm(string name) =>

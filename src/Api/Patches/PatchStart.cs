@@ -1,9 +1,13 @@
 using NannyOrleans.Api.Operations;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.FeatureLevels;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Protocol.Ids;
@@ -39,6 +43,12 @@ internal static class PatchStart
         if (await grains.RefusedByOlderRelease(order) is { } tooNew)
         {
             return tooNew;
+        }
+
+        if (target.Guest is { } vm && GuestAgents.NeedsRetry(vm))
+        {
+            await new GuestAgentRetries(grains, TimeProvider.System).Retry(target);
+            target = await grains.Find(target.Id, Sight.All) is [var refreshed] ? refreshed : target;
         }
 
         var entry = await grains.PreparePatch(settings, id, target, order, now);

@@ -129,8 +129,19 @@ public static class GuestAgents
         return Obstacle(guest);
     }
 
-    /// <summary>Why schedules and rolling updates leave a VM out; null when they do not.</summary>
+    /// <summary>Why rolling updates and scheduled reboots leave a VM out; null when they do not.</summary>
     public static Refusal? LeftOut(GuestView guest, bool changes) => Refused(guest, changes) ?? NeverWorked(guest);
+
+    /// <summary>Why a schedule leaves a VM out. A guest agent that has only missed its first checks gets another try.</summary>
+    public static Refusal? LeftOutOfRun(GuestView guest, bool changes) =>
+        guest.Patches?.Failure?.Code is JobCode.GuestAgentSilent ? Refused(guest, changes) : LeftOut(guest, changes);
+
+    /// <summary>True for a running VM that is refused only because its guest agent has not reported the operating system yet.</summary>
+    public static bool NeedsRetry(GuestView guest)
+    {
+        var canAnswer = guest is { Type: GuestType.Qemu, Status: GuestStatus.Running, DeletedAt: null, Seen.QemuAgent: true };
+        return canAnswer && guest is { PlatformFamily: PlatformFamily.Unknown, Seen.Os: null } && IsCovered(guest);
+    }
 
     /// <summary>
     /// True for a VM whose guest agent is off, or has never run a check. A permission for all takes such VMs in without anybody meaning
@@ -223,7 +234,7 @@ public static class GuestAgents
         { PlatformFamily: PlatformFamily.Unknown, Seen.Os: null } when !HasOnlyFlag(guest) => new(
             JobCode.GuestAgentSilent,
             $"The QEMU guest agent of VM {guest.Vmid} has not named its system. Start the VM, and install qemu-guest-agent in it. "
-            + "Then refresh the VM, or wait some minutes. An older agent on its host does not ask: upgrade that."),
+            + "Then check the VM for updates again. If that does not help, upgrade the agent on its host."),
         _ => null,
     };
 

@@ -134,7 +134,7 @@ public static class RunTargets
 
         if (schedule.Action is not ScheduleAction.Reboot && machine.Guest is { } guest)
         {
-            cannotPatch ??= GuestAgents.LeftOut(guest, changes: schedule.Action is not ScheduleAction.Check);
+            cannotPatch ??= GuestAgents.LeftOutOfRun(guest, changes: schedule.Action is not ScheduleAction.Check);
         }
 
         var isWorse = schedule.Action is ScheduleAction.Check ? null : FollowUpProbes.WatchOf(machine)?.LeftAlone(member.Name);

@@ -32,6 +32,8 @@ internal sealed partial class BatchGrain(
     private int next;
     private int pause;
 
+    private GuestAgentRetries Retries => field ??= new(GrainFactory, clock);
+
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
         StartTimer();
@@ -184,7 +186,7 @@ internal sealed partial class BatchGrain(
                 timer?.Dispose();
                 timer = null;
             }
-            else if (ReferenceEquals(before, stored.State) && !before.TakesTurns)
+            else if (ReferenceEquals(before, stored.State) && !before.TakesTurns && !Retries.IsWaiting)
             {
                 pause = TicksOfPause; // full outboxes empty slowly
             }
@@ -233,7 +235,8 @@ internal sealed partial class BatchGrain(
                 return (target.Operation, true, null);
             }
 
-            if (WasLookedAtLately(target.Operation) || (stored.State.Restart is null && await GrainFactory.MustUpdatesWait()))
+            if (WasLookedAtLately(target.Operation) || Retries.IsWaitingFor(target.AgentId)
+                || (stored.State.Restart is null && await GrainFactory.MustUpdatesWait()))
             {
                 return (target.Operation, false, null);
             }
@@ -247,6 +250,11 @@ internal sealed partial class BatchGrain(
 
             // The server's own guest is recognised at its first turn. From the next tick on, it waits for the others.
             if (stored.State.Order!.RebootsServer && ServerMachine.Is(found) && rebootsOfServer.Add(target.Operation))
+            {
+                return (target.Operation, false, null);
+            }
+
+            if (stored.State.Restart is null && Retries.Start(found))
             {
                 return (target.Operation, false, null);
             }

@@ -25,6 +25,8 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
     private const string LeftOut = "left-out";
     private readonly Dictionary<JobId, WorkEnd> refused = [];
 
+    private (JobId Work, GuestAgentRetries Retries)? guestAgents;
+
     /// <summary>How work ended; null while it has not, or was never asked for.</summary>
     /// <param name="work">The work.</param>
     /// <param name="isLate">Whether it must not be begun any more: what waits for its turn is taken back.</param>
@@ -166,8 +168,26 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
     private async Task PatchGuests(CampaignState campaign, CampaignWork work, DateTimeOffset now)
     {
+        if (guestAgents?.Work != work.Job)
+        {
+            guestAgents = (work.Job, new(grains, clock));
+        }
+
+        var retries = guestAgents.Value.Retries;
+        if (retries.IsWaiting)
+        {
+            return;
+        }
+
         var view = await grains.ReadCluster(cluster, Sight.All);
-        if (GuestPatches.Of(campaign.Order!, view?.Nodes.FirstOrDefault(one => one.Name == work.Via)) is not { } own
+        var node = view?.Nodes.FirstOrDefault(one => one.Name == work.Via);
+        var selected = (node?.Guests ?? []).Where(guest => GuestPatches.IsMeant(campaign.Order!, guest));
+        if (retries.Start(selected.Select(guest => new Target(cluster, view!.Name, node!, guest))))
+        {
+            return;
+        }
+
+        if (GuestPatches.Of(campaign.Order!, node) is not { } own
             || await new CampaignGroups(cluster, grains).WithEarlier(own, campaign, view!) is not { } guests)
         {
             return;

@@ -10,6 +10,7 @@ using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
+using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
 
@@ -37,6 +38,8 @@ internal sealed partial class ScheduleGrain(
 
     // The run with the progress of its work, which batches and campaigns store themselves.
     private ScheduleRun? progress;
+
+    private (JobId Run, GuestAgentRetries Retries)? guestAgents;
 
     private ScheduleState State => stored.State;
 
@@ -225,11 +228,28 @@ internal sealed partial class ScheduleGrain(
 
     private async Task<ScheduleState> Select(ScheduleContext context)
     {
+        if (guestAgents?.Run != State.Run!.Id)
+        {
+            guestAgents = (State.Run.Id, new(GrainFactory, clock));
+        }
+
+        var retries = guestAgents.Value.Retries;
+        if (retries.IsWaiting)
+        {
+            return State;
+        }
+
         var fleet = await GrainFactory.ReadMembers(await GrainFactory.ReadGroups(), context.Schedule.Clusters);
         var targets = await TargetsOf(context.Schedule, fleet);
         if (targets.IsRefused)
         {
             return ScheduleMachine.Refuse(State, targets.Refusal, context.Now);
+        }
+
+        var skipped = targets.Value.Where(target => !target.IsOpen).Select(target => target.Id).ToHashSet();
+        if (retries.Start(fleet.Select(member => member.Target).Where(machine => skipped.Contains(machine.Id))))
+        {
+            return State;
         }
 
         return ScheduleMachine.Select(State, targets.Value, context, NewId);

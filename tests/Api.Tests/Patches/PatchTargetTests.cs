@@ -1,4 +1,5 @@
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Tests.Patches;
@@ -7,6 +8,23 @@ namespace NannyOrleans.Api.Tests.Patches;
 [NotQuick]
 public sealed class PatchTargetTests(SharedServer shared)
 {
+    [Fact]
+    public async Task A_check_queries_a_silent_guest_agent_again_instead_of_refusing_the_VM()
+    {
+        var vm = Some.Machine() with { OsType = "l26", Os = null, QemuAgent = true, Status = GuestStatus.Running };
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.ConnectWith(shared.Server.Url, vm);
+        var id = Some.GuestId(host, vm);
+        (await shared.Admin.Patch($"/api/agents/{id}", """{"agentless_vm":true}""")).Is(200);
+
+        var check = shared.Admin.PostLikeCurl("/api/patches", $$"""{"agent_id":"{{id}}","mode":"dry-run"}""");
+        await Task.WhenAny(check, host.NextDiscover());
+        await host.ReportInventory(Some.Inventory(host, vm with { Os = new("debian", [], "13", null) }));
+
+        (await check).Is(202);
+        await host.Report(Some.Success(await host.NextPatch()));
+    }
+
     [Fact]
     public async Task A_host_is_patched_by_its_own_agent_and_alone()
     {

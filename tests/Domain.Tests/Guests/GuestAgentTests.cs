@@ -87,6 +87,14 @@ public sealed class GuestAgentTests
         Assert.Equal((skipped, skipped, true, hasWorked), Outcome(view));
     }
 
+    [Fact]
+    public void A_schedule_retries_a_guest_agent_that_missed_its_first_check()
+    {
+        var failed = new PatchState(Id(1), Noon.AddHours(-1), null, null, new(JobCode.GuestAgentSilent, "no answer"));
+        var view = With(Vm, GuestAgentUse.Updates, index => index.RecordPatch(Vm.Vmid, failed));
+        Assert.Equal((null, null, true, false), Outcome(view));
+    }
+
     [Theory]
     [InlineData(false, null, null, ProtectionMethod.Snapshot, true)]
     [InlineData(false, ProtectionMethod.None, null, null, false)]

@@ -31,6 +31,9 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
     /// <summary>Gives the end of a job in the place of its host; null leaves the job to the host.</summary>
     public Func<Job, Task<JobReport>?>? Instead { get; set; }
 
+    /// <summary>Called when the server requests an inventory, before the agent answers.</summary>
+    public Action<Discover>? OnDiscover { get; set; }
+
     private string ClusterName => $"lab-{key.Cluster.Value[^8..]}";
 
     private INodeGrain Node => fleet.Grains.GetGrain<INodeGrain>(key.ToString());
@@ -88,6 +91,7 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
 
     public Task Discover(Discover ask)
     {
+        OnDiscover?.Invoke(ask);
         fleet.Start(ReportInventory).Ignore();
         return Task.CompletedTask;
     }
