@@ -68,7 +68,8 @@ public sealed class FirstRunTests
         var protection = (await admin.Get("/api/protections/default")).Json.GetProperty("spec");
         Assert.Equal("snapshot-or-backup", $"{protection.GetProperty("method")}");
         var next = (await admin.Get("/api/schedules/guests")).Json.GetProperty("next");
-        Assert.Equal(DayOfWeek.Sunday, next.GetProperty("start").GetDateTimeOffset().UtcDateTime.DayOfWeek);
+        var start = TimeZoneInfo.ConvertTime(next.GetProperty("start").GetDateTimeOffset(), Chromium.Zone);
+        Assert.Equal((DayOfWeek.Sunday, 3), (start.DayOfWeek, start.Hour));
         Assert.Equal("me@example.org", $"{(await admin.Get("/api/notifications/targets")).Json[0].GetProperty("spec").GetProperty("to")}");
         var rules = (await admin.Get("/api/notifications/rules")).Json.EnumerateArray().Select(rule => rule.GetProperty("spec"));
         Assert.Contains(("warning", ""), rules.Select(rule => ($"{rule.GetProperty("severity")}", $"{rule.GetProperty("digest")}")));
@@ -94,5 +95,51 @@ public sealed class FirstRunTests
             await field.ClickAsync();
             await field.FillAsync(text);
         }
+    }
+
+    [Fact]
+    [Long]
+    public async Task Day_time_and_zone_can_be_chosen_and_presets_in_UTC_are_pointed_out()
+    {
+        Installation.Need();
+        var limit = (float)Waiting.Limit.TotalMilliseconds;
+        SetDefaultExpectTimeout(limit);
+        using var directory = new DataDirectory();
+        await using var server = await ServerProcess.Start(directory.Path, Person.Password);
+        var admin = await new Caller(server.Url).SignIn("admin", Person.Password);
+        await using var chromium = await Chromium.Start();
+        await using var tab = await Tab.Open(chromium.Browser, server.Url, Look.Light, limit);
+        var page = tab.Page;
+        await Chromium.SignIn(page.Context, server.Url, "admin", Person.Password);
+        await page.Context.AddCookiesAsync([new() { Name = "nanny_zone", Value = "Asia/Tokyo", Url = server.Url.ToString() }]);
+        await tab.Visit("/");
+        await Expect(page.GetByLabel("Time zone")).ToHaveValueAsync(Chromium.Zone.Id);
+
+        await page.GetByLabel("Weekday").SelectOptionAsync("Saturday");
+        await page.GetByLabel("Time of day").FillAsync("23:30");
+        await page.GetByLabel("Time zone").FillAsync("UTC");
+        await page.GetByLabel("Then restart guests").CheckAsync();
+        await Button("Set up").ClickAsync();
+        await AwaitSchedules("UTC");
+
+        await Expect(Button("Keep UTC")).ToBeVisibleAsync();
+        await DashboardPageTests.Inspect(tab, "utc-presets", Look.Phone, Look.Light);
+        await Button("Keep UTC").ClickAsync();
+        await Expect(Button("Keep UTC")).ToHaveCountAsync(0);
+        await page.EvaluateAsync("() => localStorage.clear()");
+        await tab.Visit("/schedules");
+        await Button($"Use {Chromium.Zone.Id}").ClickAsync();
+        await AwaitSchedules(Chromium.Zone.Id);
+        await Expect(Button("Keep UTC")).ToHaveCountAsync(0);
+        Assert.Equal("proxmox_role=='guest'", $"{(await admin.Get("/api/schedules/restarts")).Json.GetProperty("spec").GetProperty("filter")}");
+        Assert.Empty(tab.Complaints);
+
+        ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+        Task AwaitSchedules(string zone) => Waiting.Until(
+            async () => (await admin.Get("/api/schedules")).Json.EnumerateArray().Select(schedule => schedule.GetProperty("spec"))
+                .Select(spec => $"{spec.GetProperty("when")} {spec.GetProperty("time_zone")}").ToHashSet(),
+            times => times.SetEquals([$"every Saturday at 23:30 {zone}", $"first Friday at 23:30 {zone}", $"every Sunday at 00:30 {zone}"]),
+            $"the schedules in {zone}");
     }
 }

@@ -22,6 +22,22 @@ window.nanny = (() => {
     };
     // Then it is taken up again by the server that has it, or loaded again from whichever can answer: not by all pages in the same moment, nor all the time.
     const isReady = () => fetch('readyz', { cache: 'no-store', signal: AbortSignal.timeout(5000) }).then(answer => answer.ok, () => false);
+    const canOpenSocket = () => new Promise(resolve => {
+        const socket = new WebSocket(new URL('_blazor', document.baseURI).href.replace(/^http/, 'ws'));
+        const finish = hasOpened => { resolve(hasOpened); socket.close(); };
+        socket.onopen = () => finish(true);
+        socket.onerror = () => finish(false);
+        setTimeout(finish, 10000, false);
+    });
+    // Reloading does not help if only the WebSocket fails, unless the session has expired and the user must sign in again.
+    const isSignedIn = () => fetch('api/session', { cache: 'no-store', signal: AbortSignal.timeout(5000) }).then(answer => answer.ok, () => false);
+    const isSocketBlocked = async () => !isOpen && !await canOpenSocket() && await isSignedIn();
+    const markSocketBlocked = () => {
+        const words = document.getElementById('live')?.firstChild;
+        if (!shown || !words) { return; }
+        words.data = shown.ours = 'The server is reachable, but this browser cannot open a WebSocket to it, so buttons do not work and the page is not updated. '
+            + 'If you use a reverse proxy, enable WebSocket support there. If you skipped a certificate warning, install the server\'s CA certificate on this device.';
+    };
     const comeBack = async () => {
         while (since) {
             await pause(500 + 1500 * Math.random());
@@ -29,6 +45,11 @@ window.nanny = (() => {
             // It fails where nobody is there, and has no answer where the connection breaks again.
             await Promise.race([Blazor.reconnect().catch(() => false), pause(10000)]);
             if (since && await isReady()) {
+                if (await isSocketBlocked()) {
+                    markSocketBlocked();
+                    await pause(10000);
+                    continue;
+                }
                 await pause(Math.max(0, Number(sessionStorage.getItem('nanny_again')) + 10000 - Date.now()));
                 sessionStorage.setItem('nanny_again', Date.now());
                 location.reload();
@@ -78,9 +99,21 @@ window.nanny = (() => {
             document.getElementById('search')?.focus();
         }
     });
-    document.cookie = `nanny_zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}; path=/; max-age=31536000; samesite=strict`;
+    // Chromium reports these zones by their former names, which Debian 13 no longer installs by default.
+    const renamedZones = {
+        'Asia/Calcutta': 'Asia/Kolkata', 'Asia/Katmandu': 'Asia/Kathmandu', 'Asia/Rangoon': 'Asia/Yangon', 'Asia/Saigon': 'Asia/Ho_Chi_Minh',
+        'Europe/Kiev': 'Europe/Kyiv', 'Atlantic/Faeroe': 'Atlantic/Faroe', 'Africa/Asmera': 'Africa/Asmara', 'America/Godthab': 'America/Nuuk',
+        'America/Buenos_Aires': 'America/Argentina/Buenos_Aires', 'America/Cordoba': 'America/Argentina/Cordoba',
+        'America/Indianapolis': 'America/Indiana/Indianapolis', 'America/Louisville': 'America/Kentucky/Louisville',
+    };
+    const zone = () => {
+        const name = Intl.DateTimeFormat().resolvedOptions().timeZone;
+        return renamedZones[name] ?? name;
+    };
+    document.cookie = `nanny_zone=${zone()}; path=/; max-age=31536000; samesite=strict`;
     return {
         isDark,
+        zone,
         // Tells the page when the system has become dark or light: at dusk, for instance.
         watch: page => dark.addEventListener('change', () => { remember(); page.invokeMethodAsync('Become', isDark()); }),
         chosen,

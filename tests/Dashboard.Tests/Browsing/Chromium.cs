@@ -11,6 +11,9 @@ internal sealed class Chromium : IAsyncDisposable
     /// <summary>Matches once a page shows what is, and answers: the dashboard's layout sets it when its circuit is up.</summary>
     public const string Live = "#live[data-state='live']";
 
+    /// <summary>The time zone of all test browsers. It is far from UTC, so that a page which confuses the two fails.</summary>
+    public static readonly TimeZoneInfo Zone = TimeZoneInfo.FindSystemTimeZoneById("America/Los_Angeles");
+
     private readonly IPlaywright driver;
 
     private Chromium(IPlaywright driver, IBrowser browser) => (this.driver, Browser) = (driver, browser);

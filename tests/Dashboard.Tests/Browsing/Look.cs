@@ -45,6 +45,6 @@ internal sealed record Look(string Name, ColorScheme Scheme, int Width = 1440, i
         HasTouch = IsPhone,
         ReducedMotion = Moves ? ReducedMotion.NoPreference : ReducedMotion.Reduce, // a picture of half a movement is another one each time
         Locale = "en-GB",
-        TimezoneId = "UTC",
+        TimezoneId = Chromium.Zone.Id,
     };
 }

@@ -1,3 +1,4 @@
+using NannyOrleans.Browsing;
 using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Dashboard.Tests.Pictures;
@@ -92,8 +93,9 @@ internal static class Scenes
     public static async Task Automate(StagedFleet fleet)
     {
         await fleet.Send("PUT", "/api/protections/default", """{"method":"snapshot"}""");
-        await fleet.Send("POST", "/api/schedules", """{"name":"Guests","action":"patch-guests","when":"Sunday 03:00","time_zone":"UTC"}""");
         await fleet.Send("POST", "/api/schedules",
-            """{"name":"Hosts","action":"campaign","when":"first Saturday 04:00","time_zone":"UTC"}""");
+            $$"""{"name":"Guests","action":"patch-guests","when":"Sunday 03:00","time_zone":"{{Chromium.Zone.Id}}"}""");
+        await fleet.Send("POST", "/api/schedules",
+            $$"""{"name":"Hosts","action":"campaign","when":"first Saturday 04:00","time_zone":"{{Chromium.Zone.Id}}"}""");
     }
 }

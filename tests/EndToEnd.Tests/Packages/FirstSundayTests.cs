@@ -179,7 +179,7 @@ public sealed class FirstSundayTests : IDisposable
         await File.WriteAllTextAsync(program, $"#!/bin/sh\nexec nsenter --net={machine.Network} {Chromium.Path} \"$@\"\n");
         File.SetUnixFileMode(program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         await using var chromium = await Chromium.Start(program, Address);
-        var page = await chromium.Browser.NewPageAsync(new() { IgnoreHTTPSErrors = true, TimezoneId = "UTC" });
+        var page = await chromium.Browser.NewPageAsync(new() { IgnoreHTTPSErrors = true, TimezoneId = Chromium.Zone.Id });
         var patience = (float)Waiting.Limit.TotalMilliseconds;
         page.SetDefaultTimeout(patience);
         var clicks = ClicksOfTheWarning;
@@ -222,7 +222,7 @@ public sealed class FirstSundayTests : IDisposable
     // Only here is the server's address not localhost, which a browser treats like HTTPS.
     private async Task The_plain_port_lets_a_browser_sign_in_too(Chromium chromium)
     {
-        var page = await chromium.Browser.NewPageAsync();
+        var page = await chromium.Browser.NewPageAsync(new() { TimezoneId = Chromium.Zone.Id });
         page.SetDefaultTimeout((float)Waiting.Limit.TotalMilliseconds);
         await page.GotoAsync($"http://{Address}:8090");
         await page.GetByLabel("User name").FillAsync("admin");
@@ -235,7 +235,8 @@ public sealed class FirstSundayTests : IDisposable
     private async Task AwaitSunday()
     {
         var start = (DateTimeOffset)(await Ask("/api/schedules/guests"))["next"]!["start"]!;
-        Assert.Equal((DayOfWeek.Sunday, 3), (start.UtcDateTime.DayOfWeek, start.UtcDateTime.Hour));
+        var local = TimeZoneInfo.ConvertTime(start, Chromium.Zone);
+        Assert.Equal((DayOfWeek.Sunday, 3), (local.DayOfWeek, local.Hour));
         await SetClocks(Math.Max(0, (long)(start - DateTimeOffset.UtcNow).TotalSeconds - 60));
         await SignIn();
 

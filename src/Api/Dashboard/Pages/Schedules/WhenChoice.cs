@@ -13,6 +13,10 @@ public sealed partial record WhenChoice(string Every, string Nth, DayOfWeek Day,
     /// <summary>What a new schedule begins with.</summary>
     public static readonly WhenChoice Usual = new("week", "first", DayOfWeek.Sunday, new(3, 0));
 
+    /// <summary>The options of a weekday field, from Monday.</summary>
+    public static readonly IReadOnlyList<(string, string)> Days =
+        [.. Enumerable.Range(1, 7).Select(number => $"{(DayOfWeek)(number % 7)}").Select(day => (day, day))];
+
     /// <summary>The time of day, such as <c>03:00</c>.</summary>
     public string Time => At.ToString("HH:mm", CultureInfo.InvariantCulture);
 
