@@ -8,6 +8,7 @@ using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Advisories;
 using NannyOrleans.Api.Agents;
 using NannyOrleans.Api.Alerts;
+using NannyOrleans.Api.Attention;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Campaigns;
@@ -205,6 +206,7 @@ static WebApplication Build(string[] args)
     audited.MapRollbacks();
     audited.MapWatches();
     audited.MapAlerts();
+    audited.MapAttention();
     audited.MapNotifications();
     audited.MapConfig();
     audited.MapCompliance();

@@ -61,7 +61,7 @@ internal sealed record FleetStatus(
     /// <summary>Names of machines whose vulnerabilities are not known, although advisories are on.</summary>
     public IReadOnlyList<string> VulnerabilitiesUnknown { get; init; } = [];
 
-    /// <summary>The clusters, for their quorum and their errors.</summary>
+    /// <summary>The clusters, for their quorum.</summary>
     public IReadOnlyList<ClusterOverview> Clusters { get; init; } = [];
 
     /// <summary>Names of clusters that are known to have no quorum.</summary>
@@ -116,15 +116,6 @@ internal sealed record FleetStatus(
         string[] Having(Func<Facets, Facet> facet, string code) =>
             [.. notFine.Where(machine => machine.Row.Facets is { } facets && facet(facets).Code == code).Select(machine => machine.Name)];
     }
-
-    /// <summary>The errors of clusters, beside lost quorum and silent hosts, each with its cluster's name.</summary>
-    public string[] ClusterErrors() =>
-    [
-        .. from cluster in Clusters
-           from alert in cluster.Alerts ?? []
-           where alert is { Level: AlertLevel.Error, Code: not ("quorum" or "node-offline") }
-           select $"{cluster.Name}: {alert.Text}",
-    ];
 
     /// <summary>The verdicts in one line; null when all machines are fine, or the server has no verdicts.</summary>
     public string? VerdictLine()

@@ -38,20 +38,26 @@ internal static class StatusCommand
                 status = status.With(verdicts, [.. await WithVulnerable(server, filter, cancellation)]);
             }
 
-            status = status with
-            {
-                Clusters = [.. (await server.List<ClusterOverview>("api/clusters", cancellation)).Select(cluster => cluster.Value)],
-                WatchOnly = await Watching(server, cancellation),
-            };
+            status = status with { WatchOnly = await Watching(server, cancellation) };
             var tasks = await TaskCommands.List(server, "per_page=1000&status=pending,running", cancellation);
             var campaigns = (await server.List<CampaignView>("api/campaigns", cancellation))
                 .Where(campaign => campaign.Value.Status is not (CampaignStatus.Completed or CampaignStatus.Aborted)).ToArray();
-            var failures = FailedInstallations.Of(
-                await Where(server, "update_failure!=null", cancellation),
-                (await server.List<OperationView>("api/rollbacks", cancellation)).Values(),
-                DateTimeOffset.UtcNow);
-            Write(Listing.For(parsed), status, failures, tasks, campaigns);
-            await RestoreNotice.Write(server, Listing.For(parsed), cancellation);
+            var listing = Listing.For(parsed);
+            if (listing.IsTable)
+            {
+                await AttentionList.Write(server, listing, cancellation);
+                WriteSummary(listing, status, tasks, campaigns);
+            }
+            else
+            {
+                var clusters = (await server.List<ClusterOverview>("api/clusters", cancellation)).Values();
+                var troubled = await Where(server, "update_failure!=null", cancellation);
+                var rollbacks = (await server.List<OperationView>("api/rollbacks", cancellation)).Values();
+                status = status with { Clusters = clusters };
+                WriteRow(listing, new(status, [.. troubled], rollbacks, tasks.Count, campaigns.Length, DateTimeOffset.UtcNow));
+            }
+
+            await RestoreNotice.Write(server, listing, cancellation);
             return ExitCodes.Done;
         }));
         return command;
@@ -86,36 +92,18 @@ internal static class StatusCommand
         (await server.ListAll<AgentRow>($"api/agents?sort=name&filter={Uri.EscapeDataString(filter)}", cancellation))
             .Select(row => new Machine(row));
 
-    private static void Write(
-        Listing listing, FleetStatus status, FailedInstallations failures, IReadOnlyList<TaskSeen> tasks, Answer<CampaignView>[] campaigns)
+    private static void WriteRow(Listing listing, StatusRow status)
     {
-        if (!listing.IsTable)
+        var row = Answer.Of(status);
+        if (!listing.Write(row))
         {
-            var row = Answer.Of(new StatusRow(status, failures, tasks.Count, campaigns.Length));
-            if (!listing.Write(row))
-            {
-                var columns = row.Document.Select(field => new Column<StatusRow>(field.Key) { Value = _ => field.Value });
-                listing.Write([.. columns], [row], string.Empty);
-            }
-
-            return;
+            var columns = row.Document.Select(field => new Column<StatusRow>(field.Key) { Value = _ => field.Value });
+            listing.Write([.. columns], [row], string.Empty);
         }
+    }
 
-        // Errors come first, the worst on top.
-        Some("No quorum: ", status.NoQuorum);
-        Some("Agent does not report: ", status.Silent);
-        Some("Error in cluster ", status.ClusterErrors());
-        Some("Rolling update: ", [.. campaigns.Where(IsHalted).Select(ProgressOf)]);
-        Some("Rollback failed: ", failures.RollbackFailed);
-        Some("Last installation failed: ", failures.Failed);
-        Some("Update undone: ", failures.RolledBack);
-        if (failures.Failed.Concat(failures.RollbackFailed).Concat(failures.RolledBack).FirstOrDefault() is { } first)
-        {
-            listing.Say($"  To see the cause: nannyctl task {failures.Task ?? $"--last --machine {first}"}");
-        }
-
-        Some("Vulnerabilities known to be exploited: ", status.Exploited);
-        Some("Release has ended: ", status.ReleaseEnded);
+    private static void WriteSummary(Listing listing, FleetStatus status, IReadOnlyList<TaskSeen> tasks, Answer<CampaignView>[] campaigns)
+    {
         listing.Say(status.Summary());
         if (status.VerdictLine() is { } verdicts)
         {
@@ -127,6 +115,7 @@ internal static class StatusCommand
             listing.Say(sentence);
         }
 
+        Some("Vulnerabilities known to be exploited: ", status.Exploited);
         Some("Vulnerabilities with a fix: ", status.Vulnerable);
         Some("Runs software that gets no more updates: ", status.Unmaintained);
         Some("Vulnerabilities not checked: ", status.VulnerabilitiesUnknown);
@@ -135,6 +124,7 @@ internal static class StatusCommand
             listing.Say("  To see them: nannyctl vulnerabilities");
         }
 
+        Some("Release has ended: ", status.ReleaseEnded);
         Some("Release ends soon: ", status.ReleaseEnds);
         Some("Fixes can't arrive: ", status.NoFixes);
         Some("Images or applications need work: ", status.ApplicationsOld);
@@ -153,7 +143,7 @@ internal static class StatusCommand
             listing.Say(watchOnly);
         }
 
-        Some("Rolling update: ", [.. campaigns.Where(campaign => !IsHalted(campaign)).Select(ProgressOf)]);
+        Some("Rolling update: ", [.. campaigns.Select(ProgressOf)]);
         Some("Running: ",
             [.. tasks.GroupBy(task => task.Title).Select(kind => $"{kind.Key} on {Sentences.Some([.. kind.Select(task => task.Name)])}")]);
 
@@ -165,8 +155,6 @@ internal static class StatusCommand
             }
         }
     }
-
-    private static bool IsHalted(Answer<CampaignView> campaign) => campaign.Value.Status is CampaignStatus.Halted;
 
     private static string ProgressOf(Answer<CampaignView> campaign)
     {

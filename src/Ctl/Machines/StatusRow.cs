@@ -1,7 +1,12 @@
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Protocol.Jobs;
+
 namespace NannyOrleans.Ctl.Machines;
 
 /// <summary>What <c>nannyctl status</c> gives to programs. The names and their order are released: a new member comes last.</summary>
-internal sealed class StatusRow(FleetStatus status, FailedInstallations failures, int tasks, int campaigns)
+internal sealed class StatusRow(
+    FleetStatus status, Machine[] troubled, OperationView[] rollbacks, int tasks, int campaigns, DateTimeOffset now)
 {
     public long NeedUpdates => status.NeedUpdates;
 
@@ -23,11 +28,14 @@ internal sealed class StatusRow(FleetStatus status, FailedInstallations failures
 
     public int RunningCampaigns => campaigns;
 
-    public IReadOnlyList<string> InstallationFailed => failures.Failed;
+    public IReadOnlyList<string> InstallationFailed =>
+        [.. ListFailures(code => code is not (null or JobCode.RolledBack or JobCode.RollbackFailed))];
 
-    public IReadOnlyList<string> RolledBack => failures.RolledBack;
+    public IReadOnlyList<string> RolledBack =>
+        [.. ListFailures(code => code is JobCode.RolledBack).Union(ListRecentRollbacks(OperationStatus.Succeeded))];
 
-    public IReadOnlyList<string> RollbackFailed => failures.RollbackFailed;
+    public IReadOnlyList<string> RollbackFailed =>
+        [.. ListFailures(code => code is JobCode.RollbackFailed).Union(ListRecentRollbacks(OperationStatus.Failed))];
 
     public int? Fine => status.Verdicts?.Fine;
 
@@ -64,4 +72,17 @@ internal sealed class StatusRow(FleetStatus status, FailedInstallations failures
     public IReadOnlyList<string> NoQuorum => status.NoQuorum;
 
     public IReadOnlyList<string> WatchOnly => status.WatchOnly;
+
+    // A check clears the installation's failure, but the machine keeps failing its health checks.
+    private static string? GetFailureCode(Machine machine) =>
+        machine.Row.InstallFailure?.Code ?? (machine.Row.UpdateFailure?.Code is JobCode.ProbeFailed ? JobCode.ProbeFailed : null);
+
+    private IEnumerable<string> ListFailures(Func<string?, bool> isWanted) =>
+        troubled.Where(machine => isWanted(GetFailureCode(machine))).Select(machine => machine.Name);
+
+    private IEnumerable<string> ListRecentRollbacks(OperationStatus result) => rollbacks
+        .Where(rollback => now - rollback.CompletedAt < TimeSpan.FromDays(1))
+        .DistinctBy(rollback => rollback.AgentId) // newest first
+        .Where(rollback => rollback.Status == result)
+        .Select(rollback => rollback.Name);
 }

@@ -3,6 +3,7 @@ using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Tests.CommandLines;
 
@@ -46,7 +47,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         await host.ReportInventory(report with { Cluster = alone, Capabilities = [Capability.WatchOnly] });
 
         var answers = await Task.WhenAll(Ctl("status"), Ctl("status", "-o", "json"), Ctl("install", web.Name, "--yes"));
-        Assert.StartsWith("No quorum: ", answers[0].Said, StringComparison.Ordinal);
+        Assert.Matches(@"(?i)^\S+: [^\n]*quor", answers[0].Said);
         Assert.Contains(WatchOnly.EndLine, answers[0].Said, StringComparison.Ordinal);
         var withoutQuorum = JsonDocument.Parse(answers[1].Said).RootElement.GetProperty("no_quorum").EnumerateArray();
         Assert.Contains(host.ClusterName, withoutQuorum.Select(name => name.GetString()));
@@ -56,6 +57,29 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         var guest = Some.GuestId(host, web);
         var refused = await shared.Admin.PostLikeCurl("/api/patches", $$"""{"agent_id":"{{guest}}","mode":"apply"}""");
         Assert.Equal(JobCode.WatchOnly, refused.Is(409).Text("code"));
+    }
+
+    [Fact]
+    public async Task Status_names_a_guest_that_is_still_down_after_its_next_check()
+    {
+        var files = Some.Container();
+        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await host.ConnectWith(shared.Server.Url, files);
+        await Patch("apply", new() { Before = [new("tcp port 80", null)], Failed = [new("tcp port 80", ProbeResult.Gone)] });
+        await Patch("dry-run", evidence: null);
+
+        var answers = await Task.WhenAll(Ctl("status"), Ctl("status", "-o", "json"));
+
+        Assert.Matches($@"{files.Name}: Failed its health checks after an update[^:]*:[\s\S]*ort\s+80", answers[0].Said);
+        var failed = JsonElement.Parse(answers[1].Said).GetProperty("installation_failed").EnumerateArray();
+        Assert.Contains(files.Name, failed.Select(name => name.GetString()));
+        Assert.All(answers, answer => Assert.Equal(0, answer.Code));
+
+        async Task Patch(string mode, Evidence? evidence)
+        {
+            (await shared.Admin.PostLikeCurl("/api/patches", $$"""{"agent_id":"{{Some.GuestId(host, files)}}","mode":"{{mode}}"}""")).Is(202);
+            await host.Report(Some.Success(await host.NextPatch()) with { Evidence = evidence });
+        }
     }
 
     [Fact]

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using NannyOrleans.Api.Attention;
 using NannyOrleans.Api.Dashboard.Calls;
-using NannyOrleans.Api.Dashboard.Pages.Alerts;
 using NannyOrleans.Api.Dashboard.Pages.HostUpgrades;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;

@@ -1,14 +1,16 @@
-using NannyOrleans.Api.Dashboard.Pages.Alerts;
+using NannyOrleans.Api.Attention;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Pages.Schedules;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Contracts.Attention;
 using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
@@ -76,7 +78,7 @@ public sealed class NeedsTests
         Assert.Null(Assert.Single(Needs.Of(facts)).Detail);
 
         static Need Only(NeedFacts facts, params ExceptionView[] holds) =>
-            Assert.Single(Needs.Of(facts with { Holds = new Dictionary<string, ExceptionView[]> { [Shop.Id] = holds } }));
+            Assert.Single(Needs.Of(facts with { Holds = holds }));
     }
 
     [Fact]
@@ -101,14 +103,40 @@ public sealed class NeedsTests
         var facts = new NeedFacts
         {
             Alerts = [alert],
-            Schedules = [Guests() with { Current = Asking }],
+            Runs = [("Guests", Asking)],
             Failed = [Failing(new("no-space", "full"))],
             Now = Sunday.AddHours(-18),
         };
-        Assert.Equal(["Needs approval by Sun 20 Dec 2026, 03:00.", "Has no space left."], Needs.Of(facts).Select(row => row.Cause));
-        Assert.Equal("Needs approval by Sun 20 Dec 2026, 07:00.", Needs.Of(facts with { Now = Sunday })[0].Cause);
-        var approved = Guests() with { Current = Asking with { Status = RunStatus.Ready } };
-        Assert.Equal("shop", Assert.Single(Needs.Of(facts with { Schedules = [approved] })).Who);
+        Assert.Equal([$"Needs approval by {Asking.Start:u}.", "Has no space left."], Needs.Of(facts).Select(row => row.Cause));
+        Assert.Equal($"Needs approval by {Asking.End:u}.", Needs.Of(facts with { Now = Sunday })[0].Cause);
+        var approved = Asking with { Status = RunStatus.Ready };
+        Assert.Equal("shop", Assert.Single(Needs.Of(facts with { Runs = [("Guests", approved)] })).Who);
+    }
+
+    [Fact]
+    public void A_guest_that_is_down_comes_before_other_failures_and_says_what_does_not_work()
+    {
+        var down = Failing(new(JobCode.ProbeFailed, "port 80 answers 502.")) with { InstallFailure = null };
+        var first = Needs.Of(new() { Failed = [Failing(new("timeout", "No answer.")), down] })[0];
+        Assert.Equal(("Failed its health checks after an update: port 80 answers 502.", TaskId), (first.Cause, first.Operation));
+    }
+
+    [Fact]
+    public void A_failed_rollback_is_listed_until_it_is_tried_again()
+    {
+        var failed = new OperationRecord
+        {
+            Id = JobId.Parse(TaskId),
+            Cluster = Home,
+            Node = NodeName.Parse("pve1"),
+            Vmid = new(100),
+            Name = "shop",
+            RequestedBy = "admin",
+            CreatedAt = Sunday,
+            Status = OperationStatus.Failed,
+        };
+        Assert.Equal("Rollback failed.", Assert.Single(Needs.Of(new() { Rollbacks = [failed] })).Cause);
+        Assert.Empty(Needs.Of(new() { Rollbacks = [failed with { Status = OperationStatus.Succeeded }, failed] }));
     }
 
     [Fact]
@@ -188,7 +216,7 @@ public sealed class NeedsTests
 
         var first = Needs.Of(new() { Alerts = [alert], Machines = [Shop], Failed = [Failing(new("timeout", "No answer."))] })[0];
 
-        Assert.Equal(("shop", Mood.Bad, page), (first.Who, first.Mood, first.Help?.Page));
+        Assert.Equal(("shop", NeedRank.Exploited, page), (first.Who, first.Rank, first.Help?.Page));
         Assert.Equal("CVE-2099-1001 in openssl is known to be exploited. Install version 3.5.4-1.", first.Cause);
     }
 
@@ -196,6 +224,7 @@ public sealed class NeedsTests
     [InlineData("load", false)]
     [InlineData("memory", false)]
     [InlineData("disk", true)]
+    [InlineData("a-future-kind", true)]
     public void Only_what_can_stop_an_update_needs_a_decision(string kind, bool needsDecision)
     {
         var row = Assert.Single(Needs.Of(new() { Alerts = [new(kind, AlertLevel.Warning, "key", "pve1 is at 95 %", "/") { Id = "1" }] }));

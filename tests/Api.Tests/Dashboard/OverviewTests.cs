@@ -32,7 +32,7 @@ public sealed class OverviewTests
 
     [Theory]
     [InlineData("/api/agents")]
-    [InlineData("/api/alerts")]
+    [InlineData("/api/attention")]
     [InlineData("/api/clusters")]
     [InlineData("/api/campaigns")]
     [InlineData("/api/schedules")]
@@ -40,6 +40,14 @@ public sealed class OverviewTests
     {
         var page = await Draw(failing);
         Assert.Contains("This page is incomplete", page);
+        Assert.Equal(failing is not "/api/attention", page.Contains("Nothing needs you", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_part_that_the_server_could_not_read_is_named()
+    {
+        var page = await Draw(failing: "nothing", problem: "\"The server could not read: machines.\"");
+        Assert.Contains("could not read: machines", page);
         Assert.DoesNotContain("Nothing needs you", page);
     }
 
@@ -83,13 +91,14 @@ public sealed class OverviewTests
     public void A_dry_run_is_never_updating() =>
         Assert.All(Enum.GetValues<NodeStep>(), step => Assert.DoesNotContain("updating", CampaignWords.Doing(step, PatchMode.DryRun)));
 
-    private static async Task<string> Draw(string failing, string search = """{"succeeded_at":"2026-01-01T00:00:00Z"}""")
+    private static async Task<string> Draw(
+        string failing, string search = """{"succeeded_at":"2026-01-01T00:00:00Z"}""", string problem = "null")
     {
         await using var pages = DrawnPages.With(new SaidClient(path => path switch
         {
             "/api/summary" => new(200, Encoding.UTF8.GetBytes(Unchecked)),
             _ when path.StartsWith(failing, StringComparison.Ordinal) => new(503, []),
-            "/api/alerts/search" => new(200, Encoding.UTF8.GetBytes(search)),
+            "/api/attention" => new(200, Encoding.UTF8.GetBytes($$"""{"search":{{search}},"problem":{{problem}},"items":[]}""")),
             "/api/topology" => new(200, [.. """{"clusters":[],"standalone":[]}"""u8]),
             _ => new(200, [.. "[]"u8]),
         }));

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using NannyOrleans.Api.Dashboard.Pages.Alerts;
+using NannyOrleans.Api.Attention;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
 using NannyOrleans.Api.Dashboard.Shell;

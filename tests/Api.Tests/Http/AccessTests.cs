@@ -149,6 +149,7 @@ public sealed class AccessTests(SharedServer shared)
         ["POST /api/agents/{id}/probe"] = "operate",
         ["POST /api/agents/{id}/accept"] = "operate",
         ["GET /api/alerts"] = "view",
+        ["GET /api/attention"] = "view",
         ["GET /api/alerts/search"] = "view",
         ["POST /api/alerts/{id}/seen"] = "operate",
         ["GET /api/alerts/mutes"] = "view everywhere",

@@ -55,6 +55,19 @@ public sealed class ClusterRolesTests(SharedServer shared)
             (await who.PostLikeCurl($"/api/clusters/{cluster}/campaigns", """{"mode":"dry-run"}""")).IsProblem(404, "not-found");
         }
 
+        var report = Some.Inventory(other, world.OtherGuest);
+        await other.ReportInventory(report with { Cluster = report.Cluster! with { Quorate = false } });
+        await HostPeer.AskForCode(shared.Admin.With(null), Some.Cluster().Value, "pve7", "pve7.lan", "cellar");
+        var all = (await shared.Admin.Get("/api/attention")).Is(200).Body;
+        var visible = (await who.Get("/api/attention")).Is(200).Body;
+        foreach (var hidden in new[] { other.ClusterName, "Asks to connect" })
+        {
+            Assert.Contains(hidden, all, StringComparison.Ordinal);
+            Assert.DoesNotContain(hidden, visible, StringComparison.Ordinal);
+        }
+
+        await other.ReportInventory(report);
+
         // In a batch it is a target that means nothing; by a filter it is not found at all.
         var ids2 = JsonSerializer.Serialize(new[] { Some.GuestId(own, world.OwnGuest), Some.GuestId(other, world.OtherGuest), world.OtherGuest.Name });
         var batch = (await who.PostLikeCurl("/api/patches", $$"""{"agent_ids":{{ids2}},"mode":"dry-run"}""")).Is(202);

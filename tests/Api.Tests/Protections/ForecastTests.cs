@@ -72,9 +72,10 @@ public sealed class ForecastTests(SharedServer shared)
         [
             Rollback("wiki", "succeeded", 1), Rollback("wiki", "failed", 2), Rollback("db", "failed", 3), Rollback("old", "succeeded", 25),
         ];
-        var failures = FailedInstallations.Of(
-            troubled.Select(row => new Machine(new(row))), rollbacks.Select(Ctl.ApiJson.Read<OperationView>), Some.Noon);
-        Assert.Equal(["pihole"], failures.Failed);
+        var failures = new StatusRow(
+            new(0, 0, 0, 0, 0, 0, [], []), [.. troubled.Select(row => new Machine(new(row)))],
+            [.. rollbacks.Select(Ctl.ApiJson.Read<OperationView>)], tasks: 0, campaigns: 0, Some.Noon);
+        Assert.Equal(["pihole"], failures.InstallationFailed);
         Assert.Equal(["shop", "wiki"], failures.RolledBack);
         Assert.Equal(["db"], failures.RollbackFailed);
 
@@ -108,7 +109,7 @@ public sealed class ForecastTests(SharedServer shared)
         var order = """{"mode":"apply","guests":"all","reboot":"never","limits":{"settle_seconds":0}}""";
         await fleet.Add($"clusters/{cluster}/campaigns", order);
         Assert.Contains("To go on without full", await fleet.Ctl("campaign", "watch", cluster));
-        Assert.Contains("Last installation failed: full, pihole", await fleet.Ctl("status"));
+        Assert.Matches("(?s)Rolling update halted.*full: Has no space left.*pihole: ", await fleet.Ctl("status"));
         Assert.Contains("halted at full, not at that guest", await fleet.Ctl("campaign", "skip", cluster, "pihole"));
         Assert.Contains("is running", await fleet.Ctl("campaign", "skip", cluster, $"{full.Vmid}"));
         Assert.Contains("completed: pve1 done", await fleet.Ctl("campaign", "watch", cluster));

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using NannyOrleans.Api.Attention;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Campaigns;
@@ -22,8 +23,8 @@ internal static partial class CampaignWords
     /// <summary>A campaign's status for a person.</summary>
     public static string Status(CampaignView campaign) => campaign.Status switch
     {
-        CampaignStatus.Running when campaign.Order.ByHand && Awaiting(campaign) is not null => "Waits for you",
-        CampaignStatus.Running => Awaiting(campaign) is null ? "Running" : "Needs approval",
+        CampaignStatus.Running when campaign.Order.ByHand && CampaignWaits.Awaiting(campaign) is not null => "Waits for you",
+        CampaignStatus.Running => CampaignWaits.Awaiting(campaign) is null ? "Running" : "Needs approval",
         CampaignStatus.Completed when campaign.Nodes.Any(node => node.Step is not NodeStep.Done) => "Completed in part",
         var status => Wording.Capital(status.Word()!),
     };
@@ -41,7 +42,7 @@ internal static partial class CampaignWords
         {
             _ when campaign.Status is CampaignStatus.Halted => $"Halted at {host}",
             _ when campaign.Status is CampaignStatus.Paused && current.Step.IsGate() => $"Paused at {host}",
-            _ when campaign.HeldHost is { } held => Headline(held),
+            _ when campaign.HeldHost is { } held => CampaignWaits.Headline(held),
             _ when campaign.Order.ByHand && current.Step is NodeStep.Ready or NodeStep.LastLook or NodeStep.Approval => $"Checking {host}",
             _ when current is { Step: NodeStep.Approval, RestartedDaemons: not null } => $"The restart of Ceph on {host} needs approval",
             _ when current.Step is NodeStep.Approval => $"The restart of {host} needs approval",
@@ -57,15 +58,6 @@ internal static partial class CampaignWords
             _ => $"Checking {host}",
         };
     }
-
-    /// <summary>How a host stands that is kept emptied for a person.</summary>
-    public static string Headline(HeldHost held) => held.State switch
-    {
-        HeldHost.DoNotRestart => $"Do not restart {held.Node} now",
-        HeldHost.GoingOn => $"Checking {held.Node} after your work",
-        HeldHost.Ending => $"The end waits for {held.Node}",
-        _ => $"{held.Node} waits for you",
-    };
 
     /// <summary>Why it is paused, halted or ended, without the host's name in front; null when it just runs.</summary>
     public static string? Cause(CampaignView campaign)
@@ -157,7 +149,7 @@ internal static partial class CampaignWords
     /// <summary>How a campaign's status is meant.</summary>
     public static Mood MoodOf(CampaignView campaign) => campaign.Status switch
     {
-        CampaignStatus.Running => Awaiting(campaign) is null ? Mood.Busy : Mood.Warning,
+        CampaignStatus.Running => CampaignWaits.Awaiting(campaign) is null ? Mood.Busy : Mood.Warning,
         CampaignStatus.Paused => Mood.Waiting,
         CampaignStatus.Halted => Mood.Bad,
         CampaignStatus.Aborting => Mood.Warning,
@@ -194,11 +186,6 @@ internal static partial class CampaignWords
         _ => Show.Unknown,
     };
 
-    /// <summary>The node whose restart awaits somebody's approval; null when none does.</summary>
-    public static NodeProgress? Awaiting(CampaignView campaign) =>
-        campaign.Nodes.FirstOrDefault(
-            node => node.Node == campaign.Current && node is { Step: NodeStep.Approval, Approved: false } && !IsOver(campaign));
-
     /// <summary>What it waits for at the moment; null when it waits for nothing.</summary>
     public static string? WaitsFor(CampaignView campaign) => campaign.Status is CampaignStatus.Running
         && campaign.Nodes.FirstOrDefault(node => node.Node == campaign.Current)?.WaitsFor is { Count: > 0 } gates
@@ -208,7 +195,7 @@ internal static partial class CampaignWords
     /// <summary>How it stands, in one line: what it waits for, or what happens where.</summary>
     public static string Now(CampaignView campaign) => (campaign, WaitsFor(campaign)) switch
     {
-        ({ HeldHost: { } held }, _) => Headline(held),
+        ({ HeldHost: { } held }, _) => CampaignWaits.Headline(held),
         (_, { } waits) => $"waiting at {campaign.Current}: {waits}",
         ({ Status: CampaignStatus.Running, Current: { } node }, _) =>
             $"{campaign.Nodes.Count(one => one.Step is NodeStep.Done)} of {campaign.Nodes.Count} done, now {node}: "

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using NannyOrleans.Api.Attention;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Agents;
@@ -43,10 +44,6 @@ internal static class AgentRows
     public static string VersionOf(string? text) =>
         Show.Line(text?.Split('/') is [_, var version, ..] ? version : text ?? Show.Unknown, 40);
 
-    /// <summary>A filter: machines whose last look or update failed. That a stopped container was left alone is no failure.</summary>
-    public const string CouldNot =
-        "update_failure!=null&&update_status!=null&&update_failure!='container-not-running'&&update_failure!='cancelled'";
-
     /// <summary>A filter: the guests of a cluster.</summary>
     public static string GuestsOf(ClusterId cluster) => $"proxmox_role=='guest'&&id~{AgentFilter.Quote($"{cluster}-")}";
 
@@ -54,8 +51,7 @@ internal static class AgentRows
     public static bool? HasDataVolumes(GuestRow guest) => ProtectionGaps.HasDataVolumes(guest.Disks);
 
     /// <summary>Where a row's page is.</summary>
-    public static string PageOf(AgentRow row) =>
-        row is GuestRow ? $"/guests/{Uri.EscapeDataString(row.Id)}" : $"/agents/{Uri.EscapeDataString(row.Id)}";
+    public static string PageOf(AgentRow row) => PageLinks.ToMachine(row);
 
     /// <summary>Whether anything can be done with it from here.</summary>
     public static bool IsManaged(AgentRow row) =>

@@ -2,10 +2,12 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Components;
 using Microsoft.JSInterop;
 using MudBlazor;
+using NannyOrleans.Api.Attention;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Pages.Schedules;
 using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Contracts.Protections;
@@ -19,15 +21,22 @@ using NannyOrleans.Grains.Changes;
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 
 /// <summary>The first page: how many machines are fine, what needs a person, what runs next, and the fleet as a map.</summary>
-public partial class Overview
+public partial class Overview : IDisposable
 {
     private const int MostNeeds = 6;
+    private const int ClustersPerPage = 25;
+    private const int MostCampaigns = 100;
+    private const int MostClusterNames = 10;
     private const int ClustersThatFold = 5;
     private const int TilesThatFold = 60;
     private const int MostWorstMachines = 12;
     private const string HiddenCookie = "nanny_start";
     private const string Running = "(status=='running'||status=='online')";
 
+    private static readonly TimeSpan SettingsStand = TimeSpan.FromSeconds(30);
+
+    private readonly Dictionary<string, string> clusterNames = [];
+    private readonly Reading<JsonElement[]> failed = new();
     private readonly Reading<FleetSummary> summary = new();
     private readonly Reading<Topology> topology = new();
     private readonly Reading<IReadOnlyList<ClusterOverview>> searched = new();
@@ -38,6 +47,11 @@ public partial class Overview
     private readonly Reading<CoverageView> coverage = new();
     private readonly Reading<TargetView[]> targets = new();
     private readonly Reading<Domain.Vulnerabilities.AdvisoryStatus> advisories = new();
+
+    private IDisposable? listening;
+    private volatile bool areSettingsOld = true;
+    private long settingsReadAt;
+    private int loads;
 
     // The last step must not take the list away before its test message is sent.
     private bool hadOpenSteps;
@@ -70,6 +84,12 @@ public partial class Overview
     /// <inheritdoc/>
     protected override IEnumerable<Topic> Topics => [.. base.Topics, new(Topic.Operation), new(ChangeKind.Batch)];
 
+    private Reading<IReadOnlyList<ClusterOverview>> WorstClusters { get; } = new();
+
+    private Reading<IReadOnlyList<CampaignView>> OpenCampaigns { get; } = new();
+
+    private Reading<ScheduleView[]> AllSchedules { get; } = new();
+
     private int Page => Pager.Read(AskedPage);
 
     private bool MayOperate => Rights.Anywhere.HasFlag(Powers.Operate);
@@ -78,10 +98,12 @@ public partial class Overview
 
     private bool IsSearching => Page > 1 || !string.IsNullOrWhiteSpace(AskedName);
 
-    // "Needs you" has its own list: a search or a later page must not hide a lost quorum.
     private Reading<IReadOnlyList<ClusterOverview>> Listed => IsSearching ? searched : WorstClusters;
 
-    private ApiProblem? Unread => UnreadNeeds ?? running.Problem ?? planned.Problem ?? protections.Problem ?? targets.Problem;
+    private string? Unread => UnreadNeeds ?? OwnProblem?.All;
+
+    private ApiProblem? OwnProblem => WorstClusters.Problem ?? OpenCampaigns.Problem ?? AllSchedules.Problem ?? failed.Problem
+        ?? running.Problem ?? planned.Problem ?? protections.Problem ?? targets.Problem;
 
     private FirstSteps? Steps
     {
@@ -124,37 +146,97 @@ public partial class Overview
     {
         Schedules = AllSchedules.Value ?? [],
         Campaigns = OpenCampaigns.Value ?? [],
-        ClusterNames = ClusterNames,
+        ClusterNames = clusterNames,
         Tasks = running.Value ?? [],
         TaskCount = running.Total ?? 0,
         Planned = planned.Value ?? [],
     }.All();
 
     /// <inheritdoc/>
+    void IDisposable.Dispose()
+    {
+        listening?.Dispose();
+        Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    /// <inheritdoc/>
+    protected override void OnInitialized()
+    {
+        if (RendererInfo.IsInteractive)
+        {
+            listening = Client.Listen(SettingTopics, () => areSettingsOld = true);
+        }
+    }
+
+    /// <inheritdoc/>
     protected override async Task Load()
     {
+        loads++;
+        var followsOldAnswers = loads is 2 && Client.CameAlong;
+        if (followsOldAnswers || Clock.GetElapsedTime(settingsReadAt) > SettingsStand)
+        {
+            areSettingsOld = true;
+        }
+
         var fleet = LoadFleet();
         var tasks = Read(running, "/api/patches?status=pending,running&per_page=3");
         var batches = Read(planned, "/api/patches/batches/planned");
 
         // The first checks find VMs, images and helper scripts one by one, and each changes the checklist's question.
         var found = ShowsChecklist || AskedStart is "true" ? Read(coverage, "/api/coverage") : Task.CompletedTask;
-        await Task.WhenAll(fleet, tasks, batches, found, LoadNeeds());
+        await LoadNeeds(fleet, tasks, batches, found, LoadClusters(), LoadOldSettings());
+        await LoadOldSettings(); // the two listeners hear the same news in any order
         hadOpenSteps |= ShowsChecklist;
     }
 
-    /// <inheritdoc/>
-    protected override async Task LoadSettings()
+    private async Task LoadClusters()
     {
+        await Task.WhenAll(
+            Read(WorstClusters, $"/api/clusters?sort=urgency&per_page={ClustersPerPage}"),
+            Read(OpenCampaigns, $"/api/campaigns?ended=false&per_page={MostCampaigns}"));
+        foreach (var cluster in WorstClusters.Value ?? [])
+        {
+            clusterNames[cluster.Id.Value] = cluster.Name;
+        }
+
+        var updating = (OpenCampaigns.Value ?? []).Select(campaign => campaign.Cluster.Value);
+        foreach (var id in updating.Except(clusterNames.Keys).Take(MostClusterNames).ToArray())
+        {
+            var found = new Reading<ClusterOverview>();
+            if (await Read(found, $"/api/clusters/{id}"))
+            {
+                clusterNames[id] = found.Value!.Name;
+            }
+        }
+    }
+
+    private Task ReloadSettings()
+    {
+        areSettingsOld = true;
+        return Reload();
+    }
+
+    // Schedules are costly to read in a large fleet, so news about clusters does not reload them.
+    private async Task LoadOldSettings()
+    {
+        if (!areSettingsOld)
+        {
+            return;
+        }
+
+        areSettingsOld = false;
+        settingsReadAt = Clock.GetTimestamp();
+        var schedules = Read(AllSchedules, "/api/schedules");
         if (!MayStart)
         {
-            await base.LoadSettings();
+            await schedules;
             return;
         }
 
         IsChecklistHidden ??= await ReadHidden();
         await Task.WhenAll(
-            base.LoadSettings(), Read(protections, "/api/protections"), Read(targets, "/api/notifications/targets"),
+            schedules, Read(protections, "/api/protections"), Read(targets, "/api/notifications/targets"),
             Read(advisories, "/api/advisories"));
 
         // That takes a look at the whole fleet, and only the checklist needs it.
@@ -178,6 +260,11 @@ public partial class Overview
         if (summary.Value is not { } fleet || IsEmpty(fleet))
         {
             return;
+        }
+
+        if (FleetWords.FirstCheck(fleet, false) is not null || failed.Problem is not null)
+        {
+            await Read(failed, AgentRows.First(FailureNeeds.Filter, 1));
         }
 
         if (!IsFolded(fleet))

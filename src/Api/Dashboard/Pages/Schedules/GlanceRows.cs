@@ -1,3 +1,4 @@
+using NannyOrleans.Api.Attention;
 using NannyOrleans.Api.Dashboard.Pages.Campaigns;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Campaigns;
@@ -62,7 +63,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
 
     private IEnumerable<GlanceRow> Running()
     {
-        var rolling = Campaigns.Where(campaign => campaign.Status is not CampaignStatus.Halted && CampaignWords.Awaiting(campaign) is null)
+        var rolling = Campaigns.Where(campaign => campaign.Status is not CampaignStatus.Halted && CampaignWaits.Awaiting(campaign) is null)
             .ToArray();
         if (rolling.Length > MostOfAKind)
         {

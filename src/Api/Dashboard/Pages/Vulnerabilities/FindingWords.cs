@@ -1,3 +1,4 @@
+using NannyOrleans.Api.Attention;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Domain.Vulnerabilities;
@@ -33,8 +34,7 @@ internal static class FindingWords
         hasAccepted ? "No known fix is missing, except for accepted risks." : "No known fix is missing.";
 
     /// <summary>The page of a number. Software that gets no more updates has no page of its own.</summary>
-    public static string PageOf(string cve) =>
-        UnmaintainedSoftware.IsId(cve) ? "/vulnerabilities" : $"/vulnerabilities/{Uri.EscapeDataString(cve)}";
+    public static string PageOf(string cve) => PageLinks.ToVulnerability(cve);
 
     /// <summary>The page of a machine.</summary>
     public static string PageOf(MachineName machine) => $"/agents/{Uri.EscapeDataString(machine.AgentId)}";

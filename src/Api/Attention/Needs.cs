@@ -1,16 +1,15 @@
-using NannyOrleans.Api.Dashboard.Pages.Campaigns;
-using NannyOrleans.Api.Dashboard.Pages.Clusters;
-using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Attention;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
-namespace NannyOrleans.Api.Dashboard.Pages.Alerts;
+namespace NannyOrleans.Api.Attention;
 
 /// <summary>Makes one list of alerts and of what is seen before its alert. A cause and its alert are one row.</summary>
 internal sealed class Needs
@@ -26,9 +25,8 @@ internal sealed class Needs
     /// <summary>The rows, the worst first.</summary>
     public static IReadOnlyList<Need> Of(NeedFacts facts) => new Needs(facts).All();
 
-    /// <summary>True for a rolling update that waits for a person.</summary>
-    public static bool Waits(CampaignView campaign) =>
-        campaign.Status is CampaignStatus.Halted || CampaignWords.Awaiting(campaign) is not null
+    private static bool Waits(CampaignView campaign) =>
+        campaign.Status is CampaignStatus.Halted || CampaignWaits.Awaiting(campaign) is not null
         || campaign.HeldHost?.State is HeldHost.Ending;
 
     private Need[] All()
@@ -39,6 +37,7 @@ internal sealed class Needs
             .. facts.Campaigns.Where(Waits).Select(OfCampaign),
             .. OfSchedules(),
             .. facts.Silent.Select(OfSilent),
+            .. ListFailedRollbacks(),
             .. facts.Failed.Select(OfFailed),
         ];
 
@@ -52,7 +51,7 @@ internal sealed class Needs
         rows.AddRange(others.Select(alert => AlertNeeds.Of(alert, facts)));
         if (facts.FailedTotal > facts.Failed.Count)
         {
-            var cause = $"{Show.Count(facts.FailedTotal, "machine")} in all could not be checked or updated.";
+            var cause = $"{Wording.Count(facts.FailedTotal, "machine")} in all could not be checked or updated.";
             rows.Add(new(NeedRank.Error, "More machines", cause, new("See all", "/guests?state=failed")));
         }
 
@@ -80,7 +79,7 @@ internal sealed class Needs
             return facts.HasAllCampaigns;
         }
 
-        return facts.Schedules.Any(schedule => alert.Key == $"{Approval}/{(schedule.Current ?? schedule.Last)?.Id}");
+        return facts.Runs.Any(newest => alert.Key == $"{Approval}/{newest.Run.Id}");
     }
 
     private IEnumerable<Need> OfClusters()
@@ -118,7 +117,7 @@ internal sealed class Needs
         }
         else if (campaign.HeldHost is { } held)
         {
-            var cause = $"{CampaignWords.Headline(held)}.";
+            var cause = $"{CampaignWaits.Headline(held)}.";
             row = new(NeedRank.Approval, cluster, cause, new("Review", page))
             {
                 Detail = held.Text.Replace($"{cause} ", string.Empty, StringComparison.Ordinal),
@@ -141,24 +140,18 @@ internal sealed class Needs
 
     private IEnumerable<Need> OfSchedules()
     {
-        foreach (var schedule in facts.Schedules)
+        foreach (var (schedule, run) in facts.Runs.Where(newest => newest.Run.Status is RunStatus.AwaitingApproval))
         {
-            if (schedule.Current is not { Status: RunStatus.AwaitingApproval } run)
-            {
-                continue;
-            }
-
             // A late approval still starts the run, until its window ends.
             var deadline = facts.Now < run.Start ? run.Start : run.End;
-            var time = LocalTime.Moment(deadline, facts.Zone);
-            var page = $"/schedules/{Uri.EscapeDataString(schedule.Name)}";
+            var page = $"/schedules/{Uri.EscapeDataString(schedule)}";
             var machines = run.Total - run.Skipped - run.Failed - run.Succeeded;
-            yield return new(NeedRank.Approval, schedule.Name, $"Needs approval by {time}.", new("Review", page))
+            yield return new(NeedRank.Approval, schedule, $"Needs approval by {deadline:u}.", new("Review", page))
             {
                 WhoPage = page,
                 Detail = run.AskedFor is [_, ..] names && names.Count == machines
                     ? $"For {string.Join(", ", names)}."
-                    : $"For {Show.Count(machines, "machine")}.",
+                    : $"For {Wording.Count(machines, "machine")}.",
                 Alert = Take(alert => alert.Key == $"{Approval}/{run.Id}"),
             };
         }
@@ -166,7 +159,7 @@ internal sealed class Needs
 
     private Need OfSilent(AgentRow machine)
     {
-        var page = AgentRows.PageOf(machine);
+        var page = PageLinks.ToMachine(machine);
         return new(NeedRank.Error, AgentRow.NameOf(machine), "Does not report.", new("See the machine", page))
         {
             WhoPage = page,
@@ -174,6 +167,20 @@ internal sealed class Needs
             Cure = AlertKind.Of("node-offline").Cure,
             Alert = Take(alert => alert.Kind is "node-offline" && alert.Machine == machine.Id),
         };
+    }
+
+    // A failed rollback sends a notification, but leaves no open alert and no failure on its machine.
+    private IEnumerable<Need> ListFailedRollbacks()
+    {
+        foreach (var rollback in facts.Rollbacks.DistinctBy(task => task.Target).Where(task => task.Status is OperationStatus.Failed))
+        {
+            yield return new(NeedRank.Error, rollback.Name, "Rollback failed.", new("See why", $"/operations/{rollback.Id}"))
+            {
+                Detail = rollback.Failure?.Message,
+                Operation = rollback.Id.Value,
+                Alert = Take(alert => alert.Operation == rollback.Id.Value),
+            };
+        }
     }
 
     private Need OfFailed(AgentRow machine)
@@ -194,7 +201,7 @@ internal sealed class Needs
         }
 
         same ??= Take(alert => alert.Kind is "unchecked" && IsAboutFailed(alert, machine));
-        return row with { WhoPage = AgentRows.PageOf(machine), Alert = same };
+        return row with { WhoPage = PageLinks.ToMachine(machine), Alert = same };
     }
 
     // One such alert names several machines. It has nothing more to say when each of them has a row.

@@ -1,7 +1,7 @@
-using NannyOrleans.Api.Dashboard.Shell;
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Alerts;
 
-namespace NannyOrleans.Api.Dashboard.Pages.Alerts;
+namespace NannyOrleans.Contracts.Attention;
 
 /// <summary>One row of "Needs you" and of the list of alerts: who, the cause, and the one button that helps.</summary>
 /// <param name="Rank">Its place in the list.</param>
@@ -19,6 +19,9 @@ public sealed record Need(NeedRank Rank, string Who, string Cause, NeedHelp? Hel
     /// <summary>What to do, where the list has room for it.</summary>
     public string? Cure { get; init; }
 
+    /// <summary>The id of the task that shows the cause; null for none.</summary>
+    public string? Operation { get; init; }
+
     /// <summary>The alert that says the same; null while the search for alerts has not made one.</summary>
     public Alert? Alert { get; init; }
 
@@ -27,41 +30,46 @@ public sealed record Need(NeedRank Rank, string Who, string Cause, NeedHelp? Hel
 
     /// <summary>True for a row of "Needs you". Load and memory stop no update, so only the list of alerts has them.</summary>
     public bool NeedsDecision => NeedsPerson && Alert?.Kind is not ("load" or "memory");
-
-    /// <summary>How it is meant.</summary>
-    public Mood Mood => Rank switch
-    {
-        _ when !NeedsPerson => Mood.Neutral,
-        NeedRank.Cluster or NeedRank.Halted or NeedRank.Exploited or NeedRank.Error => Mood.Bad,
-        _ => Mood.Warning,
-    };
 }
 
 /// <summary>The order of the rows. Many failed machines must not hide a lost quorum or a deadline.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<NeedRank>))]
 public enum NeedRank
 {
     /// <summary>A cluster or host does not work.</summary>
+    [JsonStringEnumMemberName("cluster")]
     Cluster,
 
+    /// <summary>A machine has failed its health checks since an update.</summary>
+    [JsonStringEnumMemberName("unhealthy")]
+    Unhealthy,
+
     /// <summary>A rolling update has halted.</summary>
+    [JsonStringEnumMemberName("halted")]
     Halted,
 
     /// <summary>A vulnerability that is known to be exploited has a fix.</summary>
+    [JsonStringEnumMemberName("exploited")]
     Exploited,
 
     /// <summary>Work waits for approval.</summary>
+    [JsonStringEnumMemberName("approval")]
     Approval,
 
     /// <summary>Something else has failed.</summary>
+    [JsonStringEnumMemberName("error")]
     Error,
 
     /// <summary>A host asks to connect.</summary>
+    [JsonStringEnumMemberName("new-host")]
     NewHost,
 
     /// <summary>Soon it may be worse.</summary>
+    [JsonStringEnumMemberName("warning")]
     Warning,
 
     /// <summary>Nothing has to be done.</summary>
+    [JsonStringEnumMemberName("information")]
     Information,
 }
 
@@ -81,4 +89,4 @@ public sealed record NeedHelp(string Text, string? Page)
 /// <param name="Path">The path.</param>
 /// <param name="Body">The body.</param>
 /// <param name="Done">What to say when it has succeeded.</param>
-public sealed record NeedCall(string Path, object Body, string Done);
+public sealed record NeedCall(string Path, IReadOnlyDictionary<string, string> Body, string Done);

@@ -1,10 +1,10 @@
-using NannyOrleans.Api.Dashboard.Pages.Alerts;
-using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Contracts.Attention;
 using NannyOrleans.Contracts.HostRegistration;
-using NannyOrleans.Contracts.Leaving;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Readers;
 
-namespace NannyOrleans.Api.Dashboard.Pages.Agents;
+namespace NannyOrleans.Api.Attention;
 
 /// <summary>What an administrator is asked about new hosts: whether they may connect, and whether they replace silent ones.</summary>
 internal static class NewHostNeeds
@@ -17,7 +17,7 @@ internal static class NewHostNeeds
         var rows = waiting.Take(Most).Select(OfWaiting).ToList();
         if (waiting.Count > Most)
         {
-            var cause = $"{Show.Count(waiting.Count, "host")} in all ask to connect.";
+            var cause = $"{Wording.Count(waiting.Count, "host")} in all ask to connect.";
             rows.Add(new(NeedRank.NewHost, "More hosts", cause, null) { Detail = "nannyctl host waiting lists them." });
         }
 
@@ -28,7 +28,7 @@ internal static class NewHostNeeds
     // Anybody can ask, under any name. So the code stands before all that the host has said of itself.
     private static Need OfWaiting(WaitingHost host)
     {
-        var place = host.Cluster.IsMachine ? "No cluster" : $"Host {host.Node} of {Show.Line(host.ClusterName, 60)}";
+        var place = host.Cluster.IsMachine ? "No cluster" : $"Host {host.Node} of {PrintableText.Line(host.ClusterName, 60)}";
         NeedHelp help = new("Approve or deny…", $"/device?user_code={host.Code}") { LeavesDashboard = true };
         return new(NeedRank.NewHost, host.Hostname, $"Asks to connect. Approve it only if it shows the code {host.Code}.", help)
         {
@@ -42,8 +42,8 @@ internal static class NewHostNeeds
         var fresh = Names([.. pairs.Select(pair => pair.Successor)]);
         var calls = pairs.Select(pair => new NeedCall(
             $"/api/agents/{pair.Predecessor.Id}/replace",
-            new ReplaceRequest(pair.Successor.Id),
-            $"{Show.Line(pair.Predecessor.Name)} is replaced."));
+            new Dictionary<string, string> { ["successor"] = pair.Successor.Id },
+            $"{PrintableText.Line(pair.Predecessor.Name, 80)} is replaced."));
         NeedHelp help = new("Replace", null) { Calls = [.. calls] };
         return new(NeedRank.NewHost, pairs[0].Successor.Name, $"Replace the silent {silent} with the new {fresh}?", help)
         {

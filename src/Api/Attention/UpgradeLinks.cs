@@ -1,8 +1,8 @@
-using NannyOrleans.Api.Dashboard.Pages.Alerts;
+using NannyOrleans.Contracts.Attention;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Releases;
 
-namespace NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
+namespace NannyOrleans.Api.Attention;
 
 /// <summary>Leads from a release that ends to the page that helps.</summary>
 internal static class UpgradeLinks

@@ -1,17 +1,21 @@
-using NannyOrleans.Api.Dashboard.Shell;
-using NannyOrleans.Contracts.Patches;
+using NannyOrleans.Contracts.Attention;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
-namespace NannyOrleans.Api.Dashboard.Pages.Alerts;
+namespace NannyOrleans.Api.Attention;
 
 /// <summary>The rows of machines whose check or update has failed.</summary>
 internal static class FailureNeeds
 {
+    /// <summary>Selects the machines whose last check or update failed. Skipping a stopped container is not a failure.</summary>
+    public const string Filter =
+        "update_failure!=null&&update_status!=null&&update_failure!='container-not-running'&&update_failure!='cancelled'";
+
     private const string Undone = "Update undone";
 
     /// <summary>The row of a failure.</summary>
@@ -25,7 +29,17 @@ internal static class FailureNeeds
         var page = $"/agents/{Uri.EscapeDataString(machine)}";
         var why = new NeedHelp("See why", operation is null ? page : $"/operations/{Uri.EscapeDataString(operation)}");
         var advice = FailureAdvice.For(failure);
-        var row = new Need(NeedRank.Error, name, AlertNeeds.AsSentence(advice.Cause), why) { WhoPage = page, Cure = advice.Cure };
+        var row = new Need(NeedRank.Error, name, AlertNeeds.AsSentence(advice.Cause), why)
+        {
+            WhoPage = page,
+            Cure = advice.Cure,
+            Operation = operation,
+        };
+        if (failure.Code is JobCode.ProbeFailed)
+        {
+            return row with { Rank = NeedRank.Unhealthy, Cause = $"Failed its health checks after an update: {failure.Message}" };
+        }
+
         if (failure.Code is JobCode.NoProtection)
         {
             return row with { Help = new("Choose protection", page) };
@@ -38,7 +52,7 @@ internal static class FailureNeeds
 
         // What is held is read from the holds: a person or a newer version may have released them since.
         row = row with { Cause = WhyUndone(failure.Message), Cure = null, Help = new("Review holds", page) };
-        if (operation is null || facts.Holds.GetValueOrDefault(machine) is not { } holds)
+        if (operation is null || facts.Holds is not { } holds)
         {
             return row;
         }
@@ -50,7 +64,7 @@ internal static class FailureNeeds
             return row with { Detail = "No package is held because of it.", Help = why };
         }
 
-        return row with { Detail = held.Contains("*") ? "All packages held." : $"{Show.Count(held.Length, "package")} held." };
+        return row with { Detail = held.Contains("*") ? "All packages held." : $"{Wording.Count(held.Length, "package")} held." };
     }
 
     /// <summary>Gives the row of a failed check the button that checks again, where that may help.</summary>
@@ -64,8 +78,8 @@ internal static class FailureNeeds
             return row;
         }
 
-        var done = $"Checking {Show.Line(row.Who, 80)} for updates.";
-        NeedCall check = new("/api/patches", new PatchRequest(machine.Id, "dry-run"), done);
+        var done = $"Checking {PrintableText.Line(row.Who, 80)} for updates.";
+        NeedCall check = new("/api/patches", new Dictionary<string, string> { ["agent_id"] = machine.Id, ["mode"] = "dry-run" }, done);
         return row with { Help = new("Check again", null) { Calls = [check] }, Detail = row.Cure, Cure = null };
     }
 

@@ -1,24 +1,31 @@
-using NannyOrleans.Api.Dashboard.Pages.Clusters;
-using NannyOrleans.Api.Dashboard.Pages.ReleaseUpgrades;
-using NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
+using NannyOrleans.Contracts.Attention;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
 
-namespace NannyOrleans.Api.Dashboard.Pages.Alerts;
+namespace NannyOrleans.Api.Attention;
 
 /// <summary>Makes a row of an alert. Its text is one line for a message, such as <c>home: pve1 does not report</c>.</summary>
 internal static class AlertNeeds
 {
+    /// <summary>The most machines to read with <see cref="BuildMachineFilter"/>, allowing for equal names in several clusters.</summary>
+    public const int MostMachines = 4 * MostNamed;
+
+    private const int MostNamed = 25;
     private const string SchedulePages = "/schedules/";
     private const string BeforeNames = " on ";
 
     /// <summary>The row. A text of another form than expected is shown whole.</summary>
     public static Need Of(Alert alert, NeedFacts facts)
     {
-        var row = new Need(RankOf(alert), "This server", AsSentence(alert.Text), HelpOf(alert)) { Alert = alert, Cure = alert.Cure };
+        var row = new Need(RankOf(alert), "This server", AsSentence(alert.Text), HelpOf(alert))
+        {
+            Alert = alert,
+            Cure = alert.Cure,
+            Operation = alert.Operation,
+        };
         if (alert.Page.StartsWith(SchedulePages, StringComparison.Ordinal))
         {
             var schedule = Uri.UnescapeDataString(alert.Page[SchedulePages.Length..]);
@@ -43,6 +50,32 @@ internal static class AlertNeeds
         }
 
         return alert.Cluster is null ? row : row with { Who = alert.Cluster.Value.IsMachine ? "A machine" : "A cluster" };
+    }
+
+    /// <summary>
+    /// Builds the filter for the machines that the first alerts are about; null for none. The rows of other alerts name their cluster.
+    /// </summary>
+    public static string? BuildMachineFilter(IEnumerable<Alert> alerts)
+    {
+        var tests = alerts.Select(TestFor).OfType<string>().Distinct().Take(MostNamed).ToList();
+        while (Filter().Length > AgentFilter.MaxLength)
+        {
+            tests.RemoveAt(tests.Count - 1);
+        }
+
+        return tests is [] ? null : Filter();
+
+        string Filter() => $"verdict!=null&&({string.Join("||", tests)})";
+
+        static string? TestFor(Alert alert)
+        {
+            if (alert.Machine is { } id)
+            {
+                return $"id=={AgentFilter.Quote(id)}";
+            }
+
+            return NamesIn(alert) is [var name] ? $"name=={AgentFilter.Quote(name)}" : null;
+        }
     }
 
     /// <summary>The machines that an alert about several names at its end; empty for another alert.</summary>
@@ -85,7 +118,7 @@ internal static class AlertNeeds
     {
         var alert = row.Alert!;
         var name = AgentRow.NameOf(machine);
-        var page = AgentRows.PageOf(machine);
+        var page = PageLinks.ToMachine(machine);
         row = row with { Who = name, WhoPage = page };
         if (alert.Machine is null)
         {
@@ -142,7 +175,7 @@ internal static class AlertNeeds
         { Kind: "approval" } => new("Review", alert.Page),
         { Kind: VerdictAlerts.ReleaseEnded or VerdictAlerts.ReleaseEnds } => new("See machines", "/guests?state=release"),
         { Kind: VerdictAlerts.RestartNeeded } => new("See machines", "/guests?state=restart"),
-        { Kind: AlertKind.Exploited, Cves: [var only] } => new("See the fix", FindingWords.PageOf(only)),
+        { Kind: AlertKind.Exploited, Cves: [var only] } => new("See the fix", PageLinks.ToVulnerability(only)),
         { Kind: AlertKind.Exploited } => new("See the fix", "/vulnerabilities?state=exploited"),
         { Kind: "unchecked" } => new("See machines", "/guests?state=unknown"),
         { Kind: "overdue" } => new("See updates", "/updates"),

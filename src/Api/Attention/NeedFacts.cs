@@ -1,14 +1,15 @@
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Contracts.PackageHolds;
-using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
 
-namespace NannyOrleans.Api.Dashboard.Pages.Alerts;
+namespace NannyOrleans.Api.Attention;
 
-/// <summary>What a page has read for "Needs you". An alert comes seconds or hours after its cause, so the causes are read too.</summary>
+/// <summary>The inputs of "Needs you". An alert comes seconds or hours after its cause, so the causes are read too.</summary>
 internal sealed record NeedFacts
 {
     /// <summary>The open alerts, the worst first.</summary>
@@ -26,8 +27,8 @@ internal sealed record NeedFacts
     /// <summary>True when those are all, and were read just now.</summary>
     public bool HasAllCampaigns { get; init; }
 
-    /// <summary>The schedules.</summary>
-    public IReadOnlyList<ScheduleView> Schedules { get; init; } = [];
+    /// <summary>The newest run of each schedule that requires approval.</summary>
+    public IReadOnlyList<(string Schedule, RunSummary Run)> Runs { get; init; } = [];
 
     /// <summary>Machines whose last check or update has failed.</summary>
     public IReadOnlyList<AgentRow> Failed { get; init; } = [];
@@ -35,20 +36,20 @@ internal sealed record NeedFacts
     /// <summary>How many of those there are in all.</summary>
     public int FailedTotal { get; init; }
 
+    /// <summary>The rollbacks of the last day, newest first.</summary>
+    public IReadOnlyList<OperationRecord> Rollbacks { get; init; } = [];
+
     /// <summary>Machines outside Proxmox VE that do not report.</summary>
     public IReadOnlyList<AgentRow> Silent { get; init; } = [];
 
     /// <summary>The machines that alerts are about.</summary>
     public IReadOnlyList<AgentRow> Machines { get; init; } = [];
 
-    /// <summary>The holds of machines whose update was undone, by machine. One that is missing could not be read.</summary>
-    public IReadOnlyDictionary<string, ExceptionView[]> Holds { get; init; } = new Dictionary<string, ExceptionView[]>();
+    /// <summary>The holds, read only if an update was rolled back; null when they are not known.</summary>
+    public IReadOnlyList<ExceptionView>? Holds { get; init; }
 
     /// <summary>What the person who looks may do.</summary>
     public Rights Rights { get; init; } = Rights.None;
-
-    /// <summary>Where that person is.</summary>
-    public TimeZoneInfo Zone { get; init; } = TimeZoneInfo.Utc;
 
     /// <summary>The server's clock.</summary>
     public DateTimeOffset Now { get; init; }

@@ -1,0 +1,48 @@
+using NannyOrleans.Contracts.Attention;
+using NannyOrleans.Ctl.Listings;
+
+namespace NannyOrleans.Ctl.Machines;
+
+/// <summary>Prints the server's list of what needs attention, which the Overview shows as "Needs you".</summary>
+internal static class AttentionList
+{
+    public static async Task Write(NannyServer server, Listing listing, CancellationToken cancellation)
+    {
+        AttentionView attention;
+        try
+        {
+            attention = (await server.Get<AttentionView>("api/attention", cancellation)).Value;
+        }
+        catch (CtlFailure failure) when (failure.IsNotFound)
+        {
+            listing.Say("Failures are not listed here, because the server is older than nannyctl. To see them: nannyctl alerts");
+            return;
+        }
+
+        var items = attention.Items.Where(item => item.NeedsDecision).ToArray();
+        foreach (var item in items)
+        {
+            listing.Say($"{item.Who}: {item.Cause} {item.Detail}".TrimEnd());
+            if (item.Operation is { } task)
+            {
+                listing.SayWhole($"  To see the cause: nannyctl task {task}");
+            }
+        }
+
+        if (attention.Count > items.Length)
+        {
+            listing.Say($"And {attention.Count - items.Length} more. To see them: nannyctl alerts");
+        }
+
+        if (!attention.IsComplete)
+        {
+            var cause = attention.Problem ?? attention.Search?.Problem ?? "The first search for alerts has not ended yet.";
+            listing.Say($"Some problems may not be listed. {cause}");
+        }
+
+        if (items.Length > 0)
+        {
+            listing.SayWhole(string.Empty);
+        }
+    }
+}
