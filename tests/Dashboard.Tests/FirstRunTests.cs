@@ -131,7 +131,8 @@ public sealed class FirstRunTests
         await Button($"Use {Chromium.Zone.Id}").ClickAsync();
         await AwaitSchedules(Chromium.Zone.Id);
         await Expect(Button("Keep UTC")).ToHaveCountAsync(0);
-        Assert.Equal("proxmox_role=='guest'", $"{(await admin.Get("/api/schedules/restarts")).Json.GetProperty("spec").GetProperty("filter")}");
+        var restarts = (await admin.Get("/api/schedules/restarts")).Json.GetProperty("spec");
+        Assert.Equal("proxmox_role=='guest'", $"{restarts.GetProperty("filter")}");
         Assert.Empty(tab.Complaints);
 
         ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });

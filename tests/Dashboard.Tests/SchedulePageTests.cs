@@ -13,7 +13,7 @@ public sealed class SchedulePageTests(Installation installation)
         await place.Server.Send(HttpMethod.Post, "/api/freezes",
             new JsonObject { ["name"] = "Release", ["until"] = $"{DateTime.UtcNow.AddDays(1):yyyy-MM-dd}" });
         await place.Server.Send(HttpMethod.Post, "/api/groups", JsonNode.Parse("""{"name":"web","filter":"name~'web'"}"""));
-        await place.Server.Send(HttpMethod.Post, "/api/presets/homelab", new JsonObject());
+        await place.Server.Send(HttpMethod.Post, "/api/presets/homelab", new JsonObject { ["time_zone"] = Chromium.Zone.Id });
         return page;
     }
 

@@ -150,7 +150,8 @@ internal sealed partial class AttentionReader(
 
     private async Task ReadRollbacks()
     {
-        var query = new OperationQuery(OperationKind.Rollback, 0, MostRollbacks) { Clusters = who.Sight.Ids(), Since = facts.Now.AddDays(-1) };
+        var since = facts.Now.AddDays(-1);
+        var query = new OperationQuery(OperationKind.Rollback, 0, MostRollbacks) { Clusters = who.Sight.Ids(), Since = since };
         facts = facts with { Rollbacks = (await grains.GetGrain<IOperationsGrain>(0).List(query)).Operations };
     }
 

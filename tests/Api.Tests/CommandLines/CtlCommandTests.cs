@@ -77,7 +77,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
 
         async Task Patch(string mode, Evidence? evidence)
         {
-            (await shared.Admin.PostLikeCurl("/api/patches", $$"""{"agent_id":"{{Some.GuestId(host, files)}}","mode":"{{mode}}"}""")).Is(202);
+            (await shared.Admin.PostJson("/api/patches", new { agent_id = Some.GuestId(host, files), mode })).Is(202);
             await host.Report(Some.Success(await host.NextPatch()) with { Evidence = evidence });
         }
     }

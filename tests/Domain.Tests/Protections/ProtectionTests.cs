@@ -78,7 +78,10 @@ public sealed class ProtectionTests
         var entry = PatchEntries.Merge(asked with { Operation = asked.Operation with { Work = work } }, [hold]).Value!;
         Assert.Equal(["web", "tls"], ((PatchJob)entry.Job).Exclusions);
 
-        var found = new PatchFindings(PatchMode.DryRun, [], [], [], [], [], false, [], null) { Held = [new("web", reason) { To = available }] };
+        var found = new PatchFindings(PatchMode.DryRun, [], [], [], [], [], false, [], null)
+        {
+            Held = [new("web", reason) { To = available }],
+        };
         var ended = entry.Operation with { Status = OperationStatus.Succeeded, Findings = HeldVersions.Sift(entry.Operation, found) };
 
         Assert.Equal(isReleased ? ["tls"] : ["web", "tls"], Assert.Single(RollbackHolds.Release([hold], ended)).PackageNames);
