@@ -1,26 +1,25 @@
-using NannyOrleans.Domain.UpdateSourceKinds;
-
 namespace NannyOrleans.Domain.Operations;
 
 /// <summary>
 /// How a check treats the versions that a rollback has put on hold. A routine check ignores the hold and sorts the result afterwards.
-/// Other checks and downloads obey it, because their list must match the installation, and read newer versions from the held packages.
+/// Other checks and downloads obey it, because their list must match the installation. When they see a newer version, a routine
+/// check follows at once, because only that shows whether the package manager would install it or fall back to the bad one.
 /// </summary>
 public static class HeldVersions
 {
     private const string Excluded = "excluded";
 
-    /// <summary>Lists the rolled-back versions as held, and explains why a released package is not in the list of updates yet.</summary>
+    /// <summary>Lists the rolled-back versions as held, or names the newer versions that may release their hold.</summary>
     public static PatchFindings? Sift(OperationRecord check, PatchFindings? found)
     {
-        if (found is not { Error: null } || !CanRelease(check))
+        if (found is not { Error: null } || !IsCheckWithHolds(check))
         {
             return found;
         }
 
         if (!IgnoresHolds(check))
         {
-            var notes = FindSuperseded(check, found).Select(package => DescribeRelease(package, check.Source));
+            var notes = FindSuperseded(check, found).Select(DescribeNewerVersion);
             return found with { Warnings = [.. found.Warnings, .. notes] };
         }
 
@@ -32,25 +31,26 @@ public static class HeldVersions
         };
     }
 
-    /// <summary>True for a check or download on a machine that has rolled-back versions on hold.</summary>
-    public static bool CanRelease(OperationRecord check) =>
-        (check.IsRoutine || check.Work is WorkKind.Check or WorkKind.Rehearsal or WorkKind.Download)
-        && check.Exceptions?.Any(hold => hold.Versions is not null) is true;
+    /// <summary>True for a routine check that looks past a hold of versions, and so can release it.</summary>
+    public static bool Watches(OperationRecord check) => IgnoresHolds(check) && IsCheckWithHolds(check);
 
-    /// <summary>Lists the versions that can release a hold: the planned updates, and newer versions of held packages.</summary>
-    public static PackageChange[] ListAvailable(OperationRecord check) =>
-        check.Findings is { } found ? [.. found.Packages, .. FindSuperseded(check, found)] : [];
+    /// <summary>True when a check or download has obeyed a hold, and seen a newer version than the one that is held.</summary>
+    public static bool NeedsRoutineCheck(OperationRecord check) =>
+        check is { Status: OperationStatus.Succeeded, Findings: { } found }
+        && IsCheckWithHolds(check) && !IgnoresHolds(check) && FindSuperseded(check, found).Any();
 
     /// <summary>True when the script is not told about the holds of rolled-back versions.</summary>
     internal static bool IgnoresHolds(OperationRecord check) => check is { IsRoutine: true, Work: not WorkKind.Download };
 
-    /// <summary>Finds the packages that a check has skipped for a hold, although the held version has been replaced.</summary>
-    internal static IEnumerable<PackageChange> FindSuperseded(OperationRecord check, PatchFindings found)
+    private static bool IsCheckWithHolds(OperationRecord check) =>
+        (check.IsRoutine || check.Work is WorkKind.Check or WorkKind.Rehearsal or WorkKind.Download)
+        && check.Exceptions?.Any(hold => hold.Versions is not null) is true;
+
+    private static IEnumerable<PackageChange> FindSuperseded(OperationRecord check, PatchFindings found)
     {
         foreach (var held in found.Held.Where(held => held is { Reason: Excluded, To.Length: > 0 }))
         {
-            var origin = found.Applications?.FirstOrDefault(item => item.Name == held.Name)?.Origin;
-            var package = new PackageChange(held.Name, held.From, held.To!, held.Security, origin);
+            var package = new PackageChange(held.Name, held.From, held.To!, held.Security, null);
             var matches = (check.Exceptions ?? []).Select(hold => Holds(hold.Versions, package)).ToList();
             if (matches.Contains(false) && !matches.Contains(true))
             {
@@ -59,16 +59,9 @@ public static class HeldVersions
         }
     }
 
-    private static string DescribeRelease(PackageChange package, string source)
-    {
-        const string Next = "Check again to add it to the list of updates.";
-        if (UpdateSourceKind.Of(source).VersionsAreDigests)
-        {
-            return $"{package.Name} has a new digest, so the rollback's hold is released unless the image is the same. {Next}";
-        }
-
-        return $"{package.Name} {package.To} replaces the version that was rolled back, so that hold is released. {Next}";
-    }
+    private static string DescribeNewerVersion(PackageChange package) =>
+        $"{package.Name} {package.To} has replaced the version that is on hold. A second check follows at once, and releases the hold "
+        + "if that version can be installed.";
 
     private static HeldPackage AsHeld(PackageChange package) => new(package.Name, Excluded)
     {

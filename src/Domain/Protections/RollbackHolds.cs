@@ -79,14 +79,13 @@ public static class RollbackHolds
     /// <summary>Releases the packages of which a check has found another version.</summary>
     public static IReadOnlyList<ExceptionRecord> Release(IReadOnlyList<ExceptionRecord> known, OperationRecord check)
     {
-        if (check.Status is not OperationStatus.Succeeded)
+        if (check is not { Status: OperationStatus.Succeeded, Findings: { } found })
         {
             return known;
         }
 
-        var available = HeldVersions.ListAvailable(check);
         var target = ExceptionTarget.Of(check);
-        var rest = known.Select(hold => WithoutNewer(hold, target, available));
+        var rest = known.Select(hold => WithoutNewer(hold, target, found));
         ExceptionRecord[] next = [.. rest.Where(hold => hold.PackageNames.Count > 0)];
         return next.SequenceEqual(known) ? known : next;
     }
@@ -101,14 +100,13 @@ public static class RollbackHolds
     public static IReadOnlyList<ExceptionRecord> FollowImages(
         IReadOnlyList<ExceptionRecord> known, OperationRecord check, IReadOnlyList<string> facts)
     {
-        if (check.Status is not OperationStatus.Succeeded)
+        if (check is not { Status: OperationStatus.Succeeded, Findings: { } found })
         {
             return known;
         }
 
-        var available = HeldVersions.ListAvailable(check);
         var target = ExceptionTarget.Of(check);
-        ExceptionRecord[] next = [.. known.Select(hold => hold.Target == target ? WithSameImages(hold, available, facts) : hold)];
+        ExceptionRecord[] next = [.. known.Select(hold => hold.Target == target ? WithSameImages(hold, found, facts) : hold)];
         return next.SequenceEqual(known) ? known : next;
     }
 
@@ -157,10 +155,10 @@ public static class RollbackHolds
         return hold with { PackageNames = [.. versions.Keys], Versions = versions };
     }
 
-    private static ExceptionRecord WithSameImages(ExceptionRecord hold, PackageChange[] available, IReadOnlyList<string> facts)
+    private static ExceptionRecord WithSameImages(ExceptionRecord hold, PatchFindings found, IReadOnlyList<string> facts)
     {
         var moved = hold;
-        foreach (var image in available)
+        foreach (var image in found.Packages)
         {
             if (moved.Versions is { } versions && versions.TryGetValue(image.Name, out var held) && held != image.To
                 && KnownManifests.ShareAnImage(facts, held, image.To))
@@ -207,14 +205,14 @@ public static class RollbackHolds
         return versions;
     }
 
-    private static ExceptionRecord WithoutNewer(ExceptionRecord hold, ExceptionTarget target, PackageChange[] available)
+    private static ExceptionRecord WithoutNewer(ExceptionRecord hold, ExceptionTarget target, PatchFindings found)
     {
         if (hold.Target != target)
         {
             return hold;
         }
 
-        var newer = available.Where(package => HeldVersions.Holds(hold.Versions, package) is false)
+        var newer = found.Packages.Where(package => HeldVersions.Holds(hold.Versions, package) is false)
             .Select(package => package.Name).ToArray();
         return Without(hold, newer);
     }

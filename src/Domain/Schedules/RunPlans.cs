@@ -19,7 +19,7 @@ public static class RunPlans
 
     private const int MostRounds = 5;
 
-    // A hold is released a moment after its check has ended, so the second round may still get it.
+    // The routine check that releases a hold may not have ended when the second round begins.
     private const int RoundsForReleases = 2;
 
     /// <summary>Asks for a dry run of each target without a plan; when all have one, the run is planned.</summary>
@@ -84,9 +84,9 @@ public static class RunPlans
                 return target.Skip(new(JobCode.UpgradeBlocked, $"{blocking.Message} {blocking.Cure}"));
             }
 
-            // This check has released a hold, so another round adds the fixed version to the plan.
+            // A hold is about to be released, so another round adds the fixed version to the plan.
             var listed = check.Findings!;
-            if (run.Round <= RoundsForReleases && HeldVersions.FindSuperseded(check, listed).Any())
+            if (run.Round <= RoundsForReleases && HeldVersions.NeedsRoutineCheck(check))
             {
                 return target;
             }

@@ -40,15 +40,15 @@ internal sealed class PackageExceptionsGrain(
             await ReleaseInstalled(check, check.Findings!.InstalledList!);
         }
 
-        if (!HeldVersions.CanRelease(check))
+        if (!HeldVersions.Watches(check))
         {
             return;
         }
 
         IReadOnlyList<string> facts = [];
-        if (UpdateSourceKind.Of(check.Source).AsksRegistries && HeldVersions.ListAvailable(check) is [_, ..] available)
+        if (UpdateSourceKind.Of(check.Source).AsksRegistries && check.Findings is { Packages.Count: > 0 } found)
         {
-            RunningImage[] images = [.. available.Select(image => new RunningImage(image.Origin ?? string.Empty, image.From))];
+            RunningImage[] images = [.. found.Packages.Select(image => new RunningImage(image.Origin ?? string.Empty, image.From))];
             facts = await GrainFactory.GetGrain<IManifestsGrain>(0).Begin(new ImageJob(check.Id, TakesTurns: false, images)) ?? [];
         }
 

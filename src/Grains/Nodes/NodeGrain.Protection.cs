@@ -154,9 +154,15 @@ internal sealed partial class NodeGrain
     // Before the job is closed, so that a crash repeats it.
     private async Task AfterProtection(OutboxEntry entry, OperationRecord ended)
     {
-        if (HeldVersions.CanRelease(ended) || RollbackHolds.MayShowInstalled(ended))
+        if (HeldVersions.Watches(ended) || RollbackHolds.MayShowInstalled(ended))
         {
             await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Release(ended);
+        }
+
+        if (HeldVersions.NeedsRoutineCheck(ended)
+            && await GrainFactory.PrepareHoldCheck(settings, ended, clock.GetUtcNow()) is { } holdCheck)
+        {
+            await Enqueue(holdCheck);
         }
 
         await CancelSave(entry, ended.CreatedAt);

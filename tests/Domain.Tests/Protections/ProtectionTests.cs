@@ -70,8 +70,8 @@ public sealed class ProtectionTests
     [InlineData(WorkKind.Check, "excluded", "2", false)]
     [InlineData(WorkKind.Check, "excluded", null, false)]
     [InlineData(WorkKind.Check, "preference", "3", false)]
-    public void A_manual_check_and_a_download_obey_a_hold_and_release_it_when_a_newer_version_is_available(
-        WorkKind work, string reason, string? available, bool isReleased)
+    public void A_manual_check_and_a_download_obey_a_hold_and_leave_its_release_to_a_routine_check(
+        WorkKind work, string reason, string? available, bool isNewer)
     {
         var hold = RollbackHolds.Of(Some.Operation(), [End(Some.Entry(1, PatchMode.Apply), "apply", web: "2")], [], Some.Noon)!;
         var asked = Some.Entry(2).From(OperationOrigin.Person);
@@ -84,8 +84,9 @@ public sealed class ProtectionTests
         };
         var ended = entry.Operation with { Status = OperationStatus.Succeeded, Findings = HeldVersions.Sift(entry.Operation, found) };
 
-        Assert.Equal(isReleased ? ["tls"] : ["web", "tls"], Assert.Single(RollbackHolds.Release([hold], ended)).PackageNames);
-        Assert.Equal(isReleased, ended.Findings!.Warnings.Any(warning => warning.Contains("web 3", StringComparison.Ordinal)));
+        Assert.Equal(isNewer, HeldVersions.NeedsRoutineCheck(ended));
+        Assert.Equal(["web", "tls"], Assert.Single(RollbackHolds.Release([hold], ended)).PackageNames);
+        Assert.Equal(isNewer, ended.Findings!.Warnings.Any(warning => warning.Contains("web 3", StringComparison.Ordinal)));
     }
 
     [Fact]

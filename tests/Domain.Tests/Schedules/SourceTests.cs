@@ -96,24 +96,6 @@ public sealed class SourceTests
         Assert.Empty(RollbackHolds.Release(holds, Listing("compose:shop/web", "nginx", "1", "3")));
     }
 
-    [Theory]
-    [InlineData("bad", 1)]
-    [InlineData("good", 0)]
-    public void A_manual_check_releases_an_image_only_if_its_own_platform_was_rebuilt(string image, int holdsLeft)
-    {
-        var undone = Listing("compose:shop/web", "nginx", "1", "2");
-        ExceptionRecord[] holds = [RollbackHolds.Of(undone, [undone], [], Some.Noon)!];
-        var check = PatchEntries.Merge(Entry(ComposeImages.Name), holds).Value!.Operation with
-        {
-            Status = OperationStatus.Succeeded,
-            Findings = undone.Findings! with { Packages = [], Held = [new("compose:shop/web", "excluded") { To = "sha256:3" }] },
-        };
-
-        var followed = RollbackHolds.FollowImages(holds, check, ["2:linux/amd64:bad", $"3:linux/amd64:{image}"]);
-
-        Assert.Equal(holdsLeft, RollbackHolds.Release(followed, check).Count);
-    }
-
     [Fact]
     public void The_hold_stays_when_only_another_platform_was_rebuilt()
     {
