@@ -133,6 +133,7 @@ public sealed class FirstRunTests
         await Expect(Button("Keep UTC")).ToHaveCountAsync(0);
         var restarts = (await admin.Get("/api/schedules/restarts")).Json.GetProperty("spec");
         Assert.Equal("proxmox_role=='guest'", $"{restarts.GetProperty("filter")}");
+        Assert.True(restarts.GetProperty("options").GetProperty("reboot_server").GetBoolean());
         Assert.Empty(tab.Complaints);
 
         ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });

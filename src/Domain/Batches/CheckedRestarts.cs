@@ -35,11 +35,12 @@ public static class CheckedRestarts
     /// <param name="statuses">Its operations by id.</param>
     /// <param name="waits">What its targets wait for.</param>
     /// <param name="ofServer">The operations that reboot the server.</param>
+    /// <param name="unready">The reboots that wait for a busy Backup Server or QDevice, perhaps for the whole window.</param>
     public static Dictionary<JobId, string> PutServerLast(
         BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, Dictionary<JobId, string> waits,
-        IReadOnlySet<JobId> ofServer)
+        IReadOnlySet<JobId> ofServer, IEnumerable<JobId> unready)
     {
-        var others = batch.Targets.Where(target => !ofServer.Contains(target.Operation) && !waits.ContainsKey(target.Operation));
+        var others = batch.Targets.ExceptBy(ofServer.Concat(waits.Keys).Concat(unready), target => target.Operation);
         if (ofServer.Count is 0 || !others.Any(target => BatchSources.IsUnended(target, statuses)))
         {
             return waits;

@@ -78,7 +78,7 @@ internal sealed partial class BatchGrain
         var tickets = BatchTurns.Tickets(stored.State, statuses);
         var ofGroups = await GrainFactory.AskForTurn(rules, id.Value, tickets);
         var forTurns = BatchSources.Waits(stored.State, statuses, ofGroups);
-        forTurns = CheckedRestarts.PutServerLast(stored.State, statuses, forTurns, rebootsOfServer);
+        forTurns = CheckedRestarts.PutServerLast(stored.State, statuses, forTurns, rebootsOfServer, unready.Keys);
         waits = WithUnready(forTurns);
         await ShowAlone();
         if (tickets is [] && !BatchMachine.HasWaiting(stored.State))
