@@ -47,7 +47,8 @@ fail() { printf '%s: %s\n' "$program" "$1" >&2; exit "${2:-1}"; }
 read_options() {
     while [[ $# -gt 0 ]]; do
         case $1 in
-            --id | --hostname | --cores | --memory | --disk | --storage | --bridge | --vlan | --ip | --dns | --template | --key | --repository)
+            --id | --hostname | --cores | --memory | --disk | --storage | --bridge | --vlan | --ip | --dns | --template | \
+                --key | --repository)
                 [[ $# -gt 1 ]] || fail "$1 needs a value. See --help" 2
                 set[${1#--}]=$2
                 shift

@@ -275,7 +275,9 @@ public sealed class DoctorTests : IDisposable
         Directory.CreateDirectory(Path.Combine(host.Directory, "srv/there"));
         Assert.Equal((CheckResult.Ok, "its repository /srv/there is there"), await First("file:/srv/there/./Packages"));
         Assert.Equal((CheckResult.Problem, "its repository /srv/gone is not there"), await First("file:///srv/gone/./Packages"));
-        Assert.Equal((CheckResult.Unknown, "the address of the repository that failed names no host"), await First("http://$(id)/"));
+        Assert.Equal(
+            (CheckResult.Unknown, "the address of the repository that failed has no host name to look up"),
+            await First("http://$(id)/"));
 
         async Task<(CheckResult, string)> First(string repository)
         {
