@@ -219,8 +219,11 @@ public sealed class UndoneTests : IAsyncLifetime
     {
         var guest = Guest("server");
         await fleet.AddCluster(1, guest);
-        var update = Remembered(guest) with { StayedWorse = true };
-        update = update with { Undone = update.Undone! with { Versions = new Dictionary<string, string>(BadVersion) { [Good] = "1" } } };
+        var running = await Prepare("server");
+        RollBackWhenReleased(fleet.Agents[0], running.Job.Id);
+        await fleet.Grains.Queue(running);
+        var everything = new Dictionary<string, string>(BadVersion) { [Good] = "1" };
+        var update = new RollbackSeen(running.Job.Id, guest.Vmid, new(ExceptionId.Parse(running.Job.Id.Value), guest.Type, everything));
         var rollback = Remembered(guest) with { Result = new(update.Job, fleet.Now, []) };
 
         fleet.Agents[0].Rollbacks = new([update, rollback], []);
@@ -229,6 +232,8 @@ public sealed class UndoneTests : IAsyncLifetime
 
         var task = await fleet.Grains.GetGrain<IOperationGrain>(rollback.Job.Value).Get();
         Assert.Equal((OperationKind.Rollback, OperationStatus.Succeeded), (task?.Kind, task?.Status));
+        Assert.Equal(JobCode.RolledBack, (await fleet.End(update.Job)).Failure?.Code);
+        release.SetResult();
         Assert.Equal([Bad], (await Holds.All()).SelectMany(hold => hold.PackageNames));
     }
 

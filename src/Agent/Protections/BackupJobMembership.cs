@@ -33,6 +33,7 @@ internal sealed class BackupJobMembership(PveNode node)
                 }
             }
 
+            await PassOnAlerts(old.Vmid, restored);
             warnings.AddRange(await RaiseAlerts(old.Vmid, restored));
             var current = await jobs.Enabled(node.Stopping);
             var excluding = current.Where(job => job.Excludes(old.Vmid) && job.Includes(restored));
@@ -123,10 +124,24 @@ internal sealed class BackupJobMembership(PveNode node)
         return null;
     }
 
+    // After a second restore, the command in the first one's alert would select a stopped guest.
+    private async Task PassOnAlerts(Vmid old, Vmid restored)
+    {
+        foreach (var job in await jobs.ListAll(node.Stopping))
+        {
+            if (node.Notes.Has(old, ProtectionNote.MissingFromJob, job.Id) && !job.Includes(restored))
+            {
+                RaiseAlert(job, restored, command: null);
+            }
+
+            node.Notes.Remove(old, ProtectionNote.MissingFromJob, job.Id);
+        }
+    }
+
     private string RaiseAlert(BackupJob job, Vmid restored, string[]? command)
     {
         var line = string.Join(' ', command ?? []);
-        var fix = line.Length is > 0 and <= LongestCommand ? $"To fix that, run: {line}" : "Select it there instead of the old guest";
+        var fix = line.Length is > 0 and <= LongestCommand ? $"Run `{line}` to fix that" : "Select it there instead of the old guest";
         var text = $"the restored guest {restored} is missing from backup job {job.Id}. {fix}";
         var note = new ProtectionNote(restored, ProtectionNote.MissingFromJob, job.Id, text);
         if (node.Notes.All().All(stored => stored.Note != note))

@@ -69,7 +69,16 @@ internal sealed partial class SnapshotSweep(PveNode node, JobRuntime jobs, ILogg
 
         foreach (var backup in await backups.ListDue(storages, full))
         {
-            await jobs.WhenIdle(backup.Vmid, () => Try(() => backups.Remove(backup)));
+            await jobs.WhenIdle(backup.Vmid, () => Try(() => RemoveBackup(backup)));
+        }
+    }
+
+    private async Task RemoveBackup(TrackedBackup backup)
+    {
+        await backups.Remove(backup);
+        if (node.Backups.Find(backup.Vmid, backup.Point.Name) is { IsRemoved: true })
+        {
+            LogBackupRemoved(backup.Vmid, backup.Point.Name);
         }
     }
 
@@ -213,6 +222,9 @@ internal sealed partial class SnapshotSweep(PveNode node, JobRuntime jobs, ILogg
 
     [LoggerMessage(2041, LogLevel.Information, "Guest {Vmid}: its due snapshots are removed", EventName = "SnapshotsRemoved")]
     private partial void LogRemoved(Vmid vmid);
+
+    [LoggerMessage(2045, LogLevel.Information, "Guest {Vmid}: removed backup {Volume}", EventName = "BackupRemoved")]
+    private partial void LogBackupRemoved(Vmid vmid, string volume);
 
     [LoggerMessage(2042, LogLevel.Warning, "The cleanup of restore points failed, retrying: {Reason}", EventName = "SnapshotsNotRemoved")]
     private partial void LogNotRemoved(string reason);

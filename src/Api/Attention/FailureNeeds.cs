@@ -37,7 +37,8 @@ internal static class FailureNeeds
         };
         if (failure.Code is JobCode.ProbeFailed)
         {
-            return row with { Rank = NeedRank.Unhealthy, Cause = $"Failed its health checks after an update: {failure.Message}" };
+            var details = failure.Message.Replace("Worse after the update: ", string.Empty, StringComparison.Ordinal);
+            return row with { Rank = NeedRank.Unhealthy, Cause = $"Failed its health checks after an update: {details}" };
         }
 
         if (failure.Code is JobCode.NoProtection)

@@ -104,7 +104,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
             + "each run saves the stopped guest and prunes its good backups.")
         {
             Begins = "after a restore, for each enabled backup job that selects the old guest but not the restored one.",
-            Ends = "when the job includes the restored guest. If the job was deleted or disabled, any other job will do.",
+            Ends = "within minutes of adding the restored guest to the job. If the job was deleted or disabled, any other job will do.",
         },
         ["backup-of-bad-update"] = new(
             "Backups may contain a bad update",

@@ -152,6 +152,14 @@ public static class RememberedRollbacks
         };
     }
 
+    /// <summary>Creates the report that ends an update whose result was lost together with its rollback.</summary>
+    public static JobReport CreateReportOfUpdate(JobId update) =>
+        new(update, JobOutcome.Failed, "An operator rolled the guest back. The details are lost, because the server's data went back too.")
+        {
+            Code = JobCode.RolledBack,
+            Evidence = new() { RolledBack = true },
+        };
+
     /// <summary>True for a job that installs updates.</summary>
     public static bool Installs(OutboxEntry entry) => entry.Job is PatchJob { Mode: PatchMode.Apply };
 

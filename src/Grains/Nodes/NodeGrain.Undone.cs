@@ -131,6 +131,13 @@ internal sealed partial class NodeGrain
             await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).Remove(replaced.Id);
         }
 
+        // The server's own snapshot is from the middle of that update, so the update looks as if it were still running.
+        if (rollback.Result?.Update is { } update && NodeMachine.Find(stored.State, update) is { } unfinished
+            && RememberedRollbacks.Installs(unfinished) && unfinished.Job.Target == rollback.Vmid)
+        {
+            await Take(unfinished, RememberedRollbacks.CreateReportOfUpdate(update), reporter: null);
+        }
+
         // Last, because a stored result means that nothing is left to learn. An agent never ends a task that it doesn't own.
         if (RememberedRollbacks.CreateReport(rollback) is { } report
             && (await Operation(rollback.Job).Get() ?? operation).RequestedBy == createdBy)

@@ -39,7 +39,7 @@ public sealed class BackupJobMembershipTests : IDisposable
         Assert.Equal(
             [
                 "the restored guest 101 is missing from backup job offsite. "
-                + "To fix that, run: pvesh set /cluster/backup/offsite --vmid 101,200",
+                + "Run `pvesh set /cluster/backup/offsite --vmid 101,200` to fix that",
                 "recreate these replication jobs for guest 101: 100-0",
                 "copy from the old guest what backups leave out: /srv/media",
             ],
@@ -63,6 +63,19 @@ public sealed class BackupJobMembershipTests : IDisposable
         await host.Sweep();
 
         Assert.Equal(stays, host.Node.Notes.Alerts() is not null);
+    }
+
+    [Fact]
+    public async Task A_second_restore_takes_over_the_alert_without_its_outdated_command()
+    {
+        host.Jobs("{'id':'nightly','vmid':'99'}");
+        await new BackupJobMembership(host.Node).RaiseAlerts(new(99), new(100));
+
+        await HandOver(updatesJobs: true);
+
+        var alert = Assert.Single(host.Node.Notes.Alerts()!);
+        Assert.Equal(new(101), alert.Vmid);
+        Assert.DoesNotContain("pvesh", alert.Text);
     }
 
     public void Dispose() => host.Dispose();
