@@ -20,7 +20,9 @@ internal static class AttentionList
         }
 
         var items = attention.Items.Where(item => item.NeedsDecision).ToArray();
-        foreach (var item in items)
+
+        // RestoreNotice reports a restored server, and is up to date the moment that the schedules are resumed.
+        foreach (var item in items.Where(item => item.Alert?.Kind is not "server-restored"))
         {
             listing.Say($"{item.Who}: {item.Cause} {item.Detail}".TrimEnd());
             if (item.Operation is { } task)
