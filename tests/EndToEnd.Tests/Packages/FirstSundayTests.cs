@@ -76,7 +76,7 @@ public sealed class FirstSundayTests : IDisposable
     [Fact]
     public async Task One_line_and_ten_clicks_update_a_container_an_image_a_helper_script_and_a_VM_under_protection()
     {
-        Cluster.NeedContainers();
+        Releases.Need();
         var key = await BuildRepository();
         await DebianBase.Path("template");
         await DebianBase.Path("docker");

@@ -22,7 +22,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
     [Fact]
     public async Task Packages_are_installed_patch_a_container_are_upgraded_under_a_job_and_leave_nothing()
     {
-        Cluster.NeedContainers();
+        Releases.Need();
         await using var booted = machine = await SystemdMachine.Boot(null, [releases.Shared, .. InnerLab.Shared]);
         await Prepare($"{url};{secure}");
         await MakeItAHost();
@@ -52,7 +52,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
     [Long]
     public async Task An_installation_made_by_hand_is_taken_over_and_upgrades_that_fail_leave_the_old_versions_running()
     {
-        Cluster.NeedContainers();
+        Releases.Need();
         await using var booted = machine = await SystemdMachine.Boot(url, releases.Shared);
         await Prepare();
         await machine.Succeed($"""
@@ -81,7 +81,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
     [Fact]
     public async Task A_line_that_systemd_passed_over_does_not_move_the_data_in_an_upgrade_or_on_the_way_back()
     {
-        Cluster.NeedContainers();
+        Releases.Need();
         await using var booted = machine = await SystemdMachine.Boot(null, [releases.Shared]);
         await Prepare();
 

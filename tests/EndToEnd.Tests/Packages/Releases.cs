@@ -20,9 +20,18 @@ public sealed partial class Releases : IAsyncLifetime
     private static string Checkout =>
         AppContext.BaseDirectory[..AppContext.BaseDirectory.LastIndexOf("/tests/", StringComparison.Ordinal)];
 
+    private static bool ArePublished => Environment.GetEnvironmentVariable("NANNY_TEST_PROGRAMS") is not null;
+
+    /// <summary>Skips a test of the packages unless it has real containers and the published programs.</summary>
+    public static void Need()
+    {
+        Cluster.NeedContainers();
+        Assert.SkipUnless(ArePublished, "The packages are built from the programs that ./nanny test publishes.");
+    }
+
     public async ValueTask InitializeAsync()
     {
-        foreach (var version in Cluster.Missing() is null ? [Old, New] : Array.Empty<string>())
+        foreach (var version in ArePublished && Cluster.Missing() is null ? [Old, New] : Array.Empty<string>())
         {
             var place = Directory.CreateDirectory($"{Shared.Here}/{version}").FullName;
             File.CreateSymbolicLink($"{place}/nanny", $"{Checkout}/nanny");
