@@ -84,9 +84,11 @@ internal sealed class Needs
 
     private IEnumerable<Need> OfClusters()
     {
-        foreach (var cluster in facts.Clusters)
+        // Lost quorum comes first, because it blocks everything in its cluster.
+        foreach (var cluster in facts.Clusters.OrderByDescending(one => one.Quorate is false))
         {
-            foreach (var problem in (cluster.Alerts ?? []).Where(problem => problem.Level is AlertLevel.Error))
+            var errors = (cluster.Alerts ?? []).Where(problem => problem.Level is AlertLevel.Error);
+            foreach (var problem in errors.OrderByDescending(error => error.Code is "quorum"))
             {
                 var page = $"/clusters/{cluster.Id}";
                 var same = Take(alert => alert.Cluster == cluster.Id && alert.Kind == problem.Code
