@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Connection;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Session;
 using NannyOrleans.Protocol.Jobs;
 

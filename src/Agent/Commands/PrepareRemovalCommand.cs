@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Rehearsals;
 using NannyOrleans.Agent.Session;
+using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Commands;

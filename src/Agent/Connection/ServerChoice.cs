@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using NannyOrleans.Agent.HealthChecks;
 
 namespace NannyOrleans.Agent.Connection;
 

@@ -1,9 +1,10 @@
 using NannyOrleans.Agent.Configuration;
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Inventories;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Moves;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 

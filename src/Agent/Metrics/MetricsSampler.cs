@@ -1,3 +1,4 @@
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
@@ -80,7 +81,7 @@ internal sealed class MetricsSampler(Host host, NodeName? node, TimeSpan interva
         }
     }
 
-    private async Task<List<GuestMetrics>?> ReadGuests(List<PveGuest> listed, NodeMetrics sample, List<string> problems, CancellationToken cancellationToken)
+    private async Task<List<GuestMetrics>?> ReadGuests(List<MeteredGuest> listed, NodeMetrics sample, List<string> problems, CancellationToken cancellationToken)
     {
         try
         {
@@ -95,7 +96,7 @@ internal sealed class MetricsSampler(Host host, NodeName? node, TimeSpan interva
         }
     }
 
-    private (List<GuestMetrics> Guests, List<string> Problems) Measure(List<PveGuest> listed, NodeMetrics sample)
+    private (List<GuestMetrics> Guests, List<string> Problems) Measure(List<MeteredGuest> listed, NodeMetrics sample)
     {
         var problems = new List<string>();
         var (containers, vms) = (Kind(GuestType.Lxc), Kind(GuestType.Qemu));

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
@@ -71,9 +72,9 @@ internal sealed class PveFigures(Host host, NodeName node)
         return Words.Number(comma < 0 ? value : value[..comma]) is < 1L << 40 and var number ? number : null;
     }
 
-    private List<PveGuest>? Guests(IReadOnlySet<Vmid> limited, List<string> problems)
+    private List<MeteredGuest>? Guests(IReadOnlySet<Vmid> limited, List<string> problems)
     {
-        var found = new List<PveGuest>();
+        var found = new List<MeteredGuest>();
         foreach (var (type, name) in ((GuestType, string)[])[(GuestType.Lxc, "lxc"), (GuestType.Qemu, "qemu-server")])
         {
             var directory = Path.Combine(pve, "nodes", node.Value, name);
@@ -205,11 +206,11 @@ internal sealed class PveFigures(Host host, NodeName node)
 }
 
 /// <summary>What <c>/etc/pve</c> says. Null is what could not be read; the problems say why.</summary>
-internal sealed record PveSeen(List<PveGuest>? Guests, List<StorageUsage>? Storages, bool? Quorate, string? HaState, List<string> Problems)
+internal sealed record PveSeen(List<MeteredGuest>? Guests, List<StorageUsage>? Storages, bool? Quorate, string? HaState, List<string> Problems)
 {
     /// <summary>It says nothing at all.</summary>
     public static PveSeen Nothing(string problem) => new(null, null, null, null, [problem]);
 }
 
 /// <summary>A guest of this host by its conf's name.</summary>
-internal readonly record struct PveGuest(Vmid Vmid, GuestType Type, GuestLimits Limits);
+internal readonly record struct MeteredGuest(Vmid Vmid, GuestType Type, GuestLimits Limits);

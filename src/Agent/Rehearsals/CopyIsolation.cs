@@ -1,5 +1,6 @@
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 

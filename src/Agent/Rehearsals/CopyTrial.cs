@@ -1,7 +1,9 @@
 using System.Globalization;
+using NannyOrleans.Agent.Guests;
+using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 

@@ -1,9 +1,10 @@
 using System.Globalization;
 using System.Text;
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Linux;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Agent.Rollbacks;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Agent.Rehearsals;

@@ -1,9 +1,11 @@
 using System.Text;
 using System.Text.Json;
+using NannyOrleans.Agent.Backups;
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Rehearsals;

@@ -1,6 +1,7 @@
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Rehearsals;

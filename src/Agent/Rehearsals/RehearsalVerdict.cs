@@ -1,5 +1,6 @@
+using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 using NannyOrleans.Readers;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using NannyOrleans.Agent.Commands;
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;

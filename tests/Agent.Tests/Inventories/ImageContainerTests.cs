@@ -1,9 +1,9 @@
 using NannyOrleans.Agent.Hosts;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Linux;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;

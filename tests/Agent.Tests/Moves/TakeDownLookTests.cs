@@ -1,5 +1,6 @@
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Moves;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;

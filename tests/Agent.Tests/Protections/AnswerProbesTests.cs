@@ -5,7 +5,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Tests.Protections;

@@ -1,4 +1,4 @@
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Backups;
 
 namespace NannyOrleans.Agent.Tests.Protections;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Protections;
 

@@ -1,5 +1,5 @@
+using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Jobs;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Protections;
 

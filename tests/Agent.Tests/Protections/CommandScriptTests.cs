@@ -1,6 +1,6 @@
 using NannyOrleans.Agent.Linux;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 

@@ -1,4 +1,5 @@
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Snapshots;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Tests.Protections;

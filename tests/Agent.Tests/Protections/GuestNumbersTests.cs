@@ -1,5 +1,5 @@
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Jobs;
-using NannyOrleans.Agent.Protections;
 
 namespace NannyOrleans.Agent.Tests.Protections;
 

@@ -1,5 +1,5 @@
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Tests.Protections;

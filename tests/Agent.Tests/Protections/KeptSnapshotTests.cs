@@ -1,4 +1,4 @@
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
 

@@ -1,7 +1,7 @@
+using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Rehearsals;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Protections;

@@ -1,5 +1,6 @@
+using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Jobs;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Tests.Protections;

@@ -1,8 +1,11 @@
 using Microsoft.Extensions.Logging.Abstractions;
+using NannyOrleans.Agent.Guests;
+using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Reboots;
 using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;

@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using NannyOrleans.Agent.Jobs;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Jobs;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Inventories;
 

@@ -1,10 +1,11 @@
 using System.Globalization;
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Metrics;
 using NannyOrleans.Agent.Moves;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Agent.Rollbacks;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;

@@ -1,7 +1,10 @@
+using NannyOrleans.Agent.Backups;
+using NannyOrleans.Agent.Guests;
+using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Jobs;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;

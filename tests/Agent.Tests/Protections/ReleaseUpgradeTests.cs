@@ -1,6 +1,7 @@
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 using static NannyOrleans.Agent.Tests.Protections.UpgradeHost;

@@ -1,6 +1,6 @@
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Inventories;

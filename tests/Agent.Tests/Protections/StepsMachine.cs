@@ -3,8 +3,8 @@ using NannyOrleans.Agent.Connection;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 

@@ -1,9 +1,10 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using NannyOrleans.Agent.Configuration;
+using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Hosts;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;

@@ -1,4 +1,4 @@
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 

@@ -1,4 +1,5 @@
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.HealthChecks;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 

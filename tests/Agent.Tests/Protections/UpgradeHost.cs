@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 using NannyOrleans.Agent.Connection;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 

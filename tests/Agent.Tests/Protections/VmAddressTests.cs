@@ -1,5 +1,5 @@
 using System.Net;
-using NannyOrleans.Agent.Protections;
+using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Protections;
 

@@ -1,6 +1,6 @@
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Agent.Rehearsals;
+using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Agent.Tests.Protections;
 using NannyOrleans.Protocol.Inventories;
 

@@ -1,5 +1,5 @@
+using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Protections;
 using NannyOrleans.Agent.Rehearsals;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Jobs;

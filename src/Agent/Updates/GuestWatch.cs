@@ -1,0 +1,156 @@
+using NannyOrleans.Agent.Backups;
+using NannyOrleans.Agent.Guests;
+using NannyOrleans.Agent.HealthChecks;
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Journal;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.Updates;
+
+/// <summary>Looks at a guest some time after its update, and keeps its snapshot for as long as it is worse.</summary>
+internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder order)
+{
+    /// <summary>Probes, and settles the snapshots. A guest that can't be judged now ends the job as failed.</summary>
+    public async Task Look(Prober prober, JournalEntry entry)
+    {
+        var outcome = await prober.LookLater();
+        if (await CannotJudge(outcome) is { } cause)
+        {
+            entry.Fail(cause);
+            return;
+        }
+
+        var isWorse = outcome.Failed is not [];
+        string? warning = null;
+        try
+        {
+            await Settle(keep: isWorse, prune: !isWorse && !order.Look!.IsWorse);
+        }
+        catch (StepException failure) when (isWorse)
+        {
+            warning = failure.Message; // the next look tries again, and a person must hear of this one
+        }
+
+        entry.Finish(JobOutcome.Succeeded, null, warning: warning, evidence: EvidenceOf(outcome));
+    }
+
+    /// <summary>What a later look reports.</summary>
+    public static Evidence EvidenceOf(ProbeOutcome outcome) => new() { StillFailing = outcome.Failed, InDoubt = outcome.Doubt is not null };
+
+    /// <summary>Keeps the update's snapshot, removes those that a good update needs no more, or else releases the kept ones.</summary>
+    public async Task Settle(bool keep, bool prune)
+    {
+        var snapshots = (await guest.Read()).Ours();
+        if (keep)
+        {
+            await Keep(RestorePoint.Before(update, snapshots));
+        }
+        else if (prune)
+        {
+            guest.Node.Backups.SetKept(guest.Vmid, isKept: false);
+
+            // With keep_days 0 the later ones go too: their updates have only waited for this look.
+            var own = Array.Find(snapshots, snapshot => snapshot.Name == RestorePoint.NameFor(update));
+            var now = guest.Node.Clock.GetUtcNow();
+            var firstOfBatch = BatchKeeping.FirstOf(order, snapshots);
+            await guest.Remove(snapshot => snapshot.Name != firstOfBatch
+                && !snapshot.Kept && !UpgradeKeeping.Keeps(snapshot, now) && (order.Policy.KeepDays is 0 || snapshot.At < own?.At));
+        }
+        else
+        {
+            await Release(guest, since: DateTimeOffset.MinValue);
+        }
+    }
+
+    /// <summary>After a rollback that has made the guest well, releases the snapshots from then on. Gives a warning, or null.</summary>
+    public static async Task<string?> AfterRollback(PveGuest guest, string snapshot, Evidence done)
+    {
+        try
+        {
+            if (done is { RolledBack: true, StillFailing: null or [] }
+                && Array.Find((await guest.Read()).Ours(), point => point.Name == snapshot) is { } target)
+            {
+                await Release(guest, since: target.At);
+            }
+
+            return null;
+        }
+        catch (StepException failure)
+        {
+            return $"its snapshot is still kept: {failure.Message}";
+        }
+    }
+
+    /// <summary>Reports a backup that the owner has of the state that a rollback has discarded. Returns the warning, or null.</summary>
+    public static async Task<string?> ReportBackupSince(PveGuest guest, string snapshot, DateTimeOffset? rolledBackAt)
+    {
+        if ((await guest.Placement()).Conf is null)
+        {
+            return null;
+        }
+
+        var since = Array.Find((await guest.Read()).Ours(), point => point.Name == snapshot)?.At;
+        return await new OwnersBackups(guest).ReportBackupOfBadUpdate(since, rolledBackAt);
+    }
+
+    private static async Task Release(PveGuest guest, DateTimeOffset since)
+    {
+        guest.Node.Backups.SetKept(guest.Vmid, isKept: false);
+
+        // Also those that are not marked: a lock may have put their marking off.
+        foreach (var snapshot in (await guest.Read()).Ours().Where(snapshot => snapshot.At >= since))
+        {
+            await guest.Release(snapshot.Name);
+        }
+    }
+
+    private async Task Keep(RestorePoint? snapshot)
+    {
+        guest.Node.Backups.SetKept(guest.Vmid, isKept: true);
+        try
+        {
+            if (snapshot is not null)
+            {
+                await guest.Keep(snapshot.Name);
+            }
+        }
+        finally
+        {
+            // Also when a backup's lock has refused the above, but only when the failure is first found.
+            if (order.Look is not { IsWorse: true })
+            {
+                var backup = guest.Node.Backups.List(guest.Vmid).LastOrDefault(tracked => tracked.Point.At >= update.Time)?.Point;
+                await new OwnersBackups(guest).ReportBackupOfBadUpdate((snapshot ?? backup)?.At ?? update.Time, until: null);
+            }
+        }
+    }
+
+    // A backup, a migration or a person may have stopped the guest or its services.
+    private async Task<Cause?> CannotJudge(ProbeOutcome outcome)
+    {
+        if (outcome.Failed is [])
+        {
+            return null;
+        }
+
+        var conf = (await guest.Placement()).Conf;
+        if (conf is null)
+        {
+            return new(JobCode.NotOnNode, $"guest {guest.Vmid} is not on this host");
+        }
+
+        if (conf.Lock is { } held)
+        {
+            return new(JobCode.Locked, $"the guest is locked ({held})");
+        }
+
+        if (outcome.Failed is [{ Name: ProbeResult.Guest }] && guest.StoppedBy(update.Time) is { } user && await guest.IsStopped())
+        {
+            return new(JobCode.ContainerNotRunning, $"{user} has stopped it");
+        }
+
+        return null;
+    }
+}

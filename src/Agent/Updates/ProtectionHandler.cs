@@ -1,0 +1,339 @@
+using NannyOrleans.Agent.Backups;
+using NannyOrleans.Agent.Guests;
+using NannyOrleans.Agent.HealthChecks;
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Journal;
+using NannyOrleans.Agent.Linux;
+using NannyOrleans.Agent.Reboots;
+using NannyOrleans.Agent.Rollbacks;
+using NannyOrleans.Agent.Snapshots;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.Updates;
+
+/// <summary>
+/// Carries out every job that has a <see cref="Job.Protection"/>, or commands around its update. Without a <paramref name="node"/>
+/// there are probes alone.
+/// </summary>
+internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler patches, PatchVmHandler vms, TimeProvider clock)
+    : IJobHandler<Job>, IDisposable
+{
+    private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(15);
+
+    private readonly StorageRoom room = new();
+
+    /// <summary>Whether probes may run commands that the server names, which nobody has signed.</summary>
+    public bool RunsCommands { get; init; }
+
+    /// <summary>The room on this host's storages, which rehearsals use too.</summary>
+    public StorageRoom Room => room;
+
+    /// <summary>Restarts guests.</summary>
+    public IJobHandler<RebootGuest>? GuestReboots { get; init; }
+
+    /// <summary>Restarts this machine.</summary>
+    public IJobHandler<RebootHost>? HostReboots { get; init; }
+
+    /// <inheritdoc/>
+    public async Task Run(Job job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
+    {
+        // An update that has commands alone takes the same steps, without snapshot and probes.
+        var order = job.Protection ?? new(new(), string.Empty) { OnlyRestartedServices = true };
+        job = job with { Protection = order };
+        var steps = new JobSteps(host, entry, clock, stopping);
+        if (!steps.IsResumed && Refusal(job, order) is { } wrong)
+        {
+            entry.Fail(wrong);
+            return;
+        }
+
+        if (job is RebootGuest or RebootHost || order.Look is { IsAroundRestart: true })
+        {
+            await Restart(job, entry, steps, progress, stopping);
+            return;
+        }
+
+        StepReporter? reporter = null;
+        if (job is PatchGuest { IsOfRelease: true, Mode: PatchMode.Apply })
+        {
+            order = UpgradeKeeping.For(order);
+            job = job with { Protection = order };
+            reporter = new(progress, UpgradeTitles.All);
+            progress = reporter.Progress;
+        }
+
+        var update = job switch
+        {
+            ProtectGuest protect => protect.Update,
+            PruneSnapshots prune => prune.Update,
+            _ => job.Id,
+        };
+        PveGuest? guest = null;
+        GuestSaving? saving = null;
+        if (job.Target is { } vmid)
+        {
+            guest = new PveGuest(node!, vmid);
+            saving = new GuestSaving(guest, update, order, steps, room);
+        }
+
+        var prober = new Prober(host, guest, order, clock, stopping);
+        if (steps.IsResumed && guest is not null)
+        {
+            await guest.UntilQuorate();
+        }
+
+        var isBeforeUpdate = job is PatchJob { RestartServices: not { Alone: true } } or ProtectGuest { MayWait: true };
+        if (isBeforeUpdate && saving is not null && order.Policy.Saves() && !steps.IsResumed)
+        {
+            await saving.WaitForBackupJob(job.StartBy, progress);
+        }
+
+        var runs = new UpdateRuns(entry, steps, patches, vms, progress, clock, stopping);
+        try
+        {
+            if (job is PatchJob { Part.Step: UpdateStep.Conclude } conclusion)
+            {
+                await OwedCommand.Conclude(conclusion, entry, runs);
+            }
+            else if (job is PatchJob patch)
+            {
+                // A restart of services changes nothing that a snapshot could bring back.
+                var savingOfPatch = patch.RestartServices is { Alone: true } ? null : saving;
+                await new ProtectedUpdate(patch, entry, steps, guest, savingOfPatch, prober, runs, progress) { Reporter = reporter }
+                    .Run(patches, stopping);
+            }
+            else if (job is Diagnose && order.Look is not null)
+            {
+                entry.Finish(JobOutcome.Succeeded, null, evidence: GuestWatch.EvidenceOf(await prober.LookLater()));
+            }
+            else if (job is Diagnose)
+            {
+                var stillFailing = await prober.Worse(order.Before ?? []);
+                entry.Finish(JobOutcome.Succeeded, null, evidence: new() { StillFailing = stillFailing });
+            }
+            else if (entry.Started is not null || await Begin(job, guest!, entry, progress))
+            {
+                progress.Running();
+                await Work(job, guest!, saving!, steps, runs, entry, progress);
+            }
+        }
+        finally
+        {
+            room.Release(update);
+        }
+    }
+
+    public void Dispose() => room.Dispose();
+
+    private Cause? Refusal(Job job, ProtectionOrder order)
+    {
+        if (job is not (PatchJob { Mode: PatchMode.Apply } or ProtectionJob or Diagnose { Vmid: null } or RebootGuest or RebootHost))
+        {
+            return Cause.Invalid("this task takes no protection");
+        }
+
+        if (job is LookAgain && order.Look is null)
+        {
+            return Cause.Invalid("it does not say what to probe");
+        }
+
+        if (job.Target is not null && node is null)
+        {
+            return new(JobCode.UnsupportedJob, "this machine is no Proxmox VE host");
+        }
+
+        if (order.Policy.Problem() is var (field, cure))
+        {
+            return Cause.Invalid($"protection, {field}: {cure}");
+        }
+
+        if (RunsCommands || order.FromOutside || job is RebootGuest or RebootHost || order.Look is { IsAroundRestart: true })
+        {
+            return null;
+        }
+
+        if (order.Policy.Probes?.Any(probe => probe.Command is not null) is true)
+        {
+            return new(JobCode.NoProtection, "a probe runs a command, and this agent's configuration does not say custom_scripts: true");
+        }
+
+        return null;
+    }
+
+    // No restart is refused for its probes: commands that this host does not take are left out.
+    private Task Restart(Job job, JournalEntry entry, JobSteps steps, JobProgress progress, CancellationToken stopping)
+    {
+        var order = job.Protection!;
+        var allowed = order.Policy.Probes?.Where(probe => RunsCommands || probe.Command is null).ToArray();
+        order = order with { Policy = order.Policy with { Probes = allowed } };
+        var guest = job.Target is { } vmid ? new PveGuest(node!, vmid) : null;
+        var prober = new Prober(host, guest, order, clock, stopping);
+        if (order.Look is { IsAroundRestart: true })
+        {
+            return new RestartedGuest(host, guest, prober, order, entry).Run(progress);
+        }
+
+        var probed = new ProbedRestart(entry, steps, prober, order.Policy) { IsChecked = job.RestartCheck is not null };
+        if (job.RestartCheck is null)
+        {
+            return probed.Run(step => Reboot(job, step));
+        }
+
+        var careful = new CheckedRestart(guest, prober, progress, clock, stopping);
+        return probed.Run(step => careful.Run(job, step, cleared => Reboot(cleared, step)));
+
+        Task Reboot(Job restart, JournalEntry step) => restart is RebootGuest ofGuest
+            ? GuestReboots!.Run(ofGuest, step, progress, stopping)
+            : HostReboots!.Run((RebootHost)restart, step, progress, stopping);
+    }
+
+    private async Task<bool> Begin(Job job, PveGuest guest, JournalEntry entry, JobProgress progress)
+    {
+        // A look is asked for again, and must not take an update's place while a backup runs.
+        var limit = job is LookAgain ? TimeSpan.Zero : LockWait(job);
+        await guest.Node.Until(
+            async () =>
+            {
+                entry.ThrowIfTooLate();
+                return entry.IsCancelled || (await guest.Placement()).Conf?.Lock is null;
+            },
+            limit);
+        var refusal = (await guest.Placement()).Conf switch
+        {
+            _ when progress.Cancelled.IsCancellationRequested => new SeenEnd(JobOutcome.Cancelled, "cancelled before it was started"),
+            null => SeenEnd.Of(new(JobCode.NotOnNode, $"guest {guest.Vmid} is not on this host")),
+            { Lock: { } held } => SeenEnd.Of(new(JobCode.Locked, $"the guest is locked ({held})")),
+            _ => null,
+        };
+        if (refusal is not null)
+        {
+            entry.Finish(refusal.Outcome, refusal.Detail, code: refusal.Code);
+            return false;
+        }
+
+        entry.Start(host.BootId());
+        return true;
+    }
+
+    // A rollback waits as long as it is allowed. The wait ends just before that, so that the failure names the lock.
+    private TimeSpan LockWait(Job job)
+    {
+        if (job is not RollBackGuest { StartBy: { } by })
+        {
+            return LockTimeout;
+        }
+
+        return by - clock.GetUtcNow() - TimeSpan.FromSeconds(5);
+    }
+
+    private async Task Work(
+        Job job, PveGuest guest, GuestSaving saving, JobSteps steps, UpdateRuns runs, JournalEntry entry, JobProgress progress)
+    {
+        try
+        {
+            var ran = await steps.Once("ran", async () =>
+            {
+                var isStopped = await guest.IsStopped();
+                return isStopped ? "no" : "yes";
+            });
+            var wasRunning = ran is "yes";
+            if (job is LookAgain look)
+            {
+                var prober = new Prober(host, guest, job.Protection!, clock, guest.Node.Stopping);
+                await new GuestWatch(guest, look.Update, job.Protection!).Look(prober, entry);
+                return;
+            }
+
+            if (job is RollBackGuest back)
+            {
+                var owed = new OwedCommand(back.Owed, runs);
+                var done = await GoBack(back, guest, steps, owed, wasRunning);
+                string?[] warnings = [owed.Warning(done), await GuestWatch.AfterRollback(guest, back.To, done)];
+                if (done.RestoredAs is { } restored)
+                {
+                    new BackupRetention(guest.Node).StartExpiry(guest.Vmid, except: []);
+                    warnings = [.. warnings, .. await new BackupJobMembership(guest.Node).HandOver(guest, restored, back.MoveBackupJobs)];
+                }
+                else if (done.RolledBack)
+                {
+                    warnings = [.. warnings, await GuestWatch.ReportBackupSince(guest, back.To, steps.EndedAt("rollback"))];
+                }
+
+                var warning = string.Join("; ", warnings.OfType<string>());
+                var outcome = done.RolledBack ? JobOutcome.Succeeded : JobOutcome.Failed;
+                var code = done.RolledBack ? null : JobCode.RollbackFailed;
+                runs.Log.Save();
+                entry.Finish(new JobEnd(outcome, done.NoRollback, null, entry.Started?.At, default)
+                {
+                    Warning = warning is "" ? null : warning,
+                    Code = code,
+                    Evidence = done,
+                    Commands = owed.Ended is { } ended ? [ended] : null,
+                });
+                return;
+            }
+
+            Evidence? made = null;
+            if (job is ProtectGuest)
+            {
+                made = await saving.Save(progress);
+                if (made.Backup is not null && job is ProtectGuest { MayWait: true })
+                {
+                    await saving.WaitForQueuedBackupJob(job.StartBy, progress);
+                }
+            }
+
+            if (job is PruneSnapshots prune)
+            {
+                await saving.Prune(prune.Changed);
+            }
+
+            if (job is SettleSnapshots settle)
+            {
+                await new GuestWatch(guest, settle.Update, job.Protection!).Settle(settle.Keep, settle.Prune);
+            }
+
+            if (job is RemoveRestorePoints removal)
+            {
+                await new PointRemoval(guest).Run(removal);
+            }
+
+            var hostRestarted = entry.Started!.BootId != host.BootId();
+            if (wasRunning && hostRestarted)
+            {
+                await guest.Start();
+            }
+
+            entry.Finish(JobOutcome.Succeeded, null, evidence: made);
+        }
+        catch (StepException failure)
+        {
+            var code = job is RollBackGuest ? JobCode.RollbackFailed : JobCode.CommandFailed;
+            entry.Fail(new(code, failure.Message));
+        }
+    }
+
+    private Task<Evidence> GoBack(RollBackGuest job, PveGuest guest, JobSteps steps, OwedCommand owed, bool wasRunning)
+    {
+        if (RestorePoint.UpdateOf(job.To) is null)
+        {
+            return new GuestRestore(guest, steps, Probe).Run(job.To, wasRunning);
+        }
+
+        Func<Task<ProbeResult[]>>? probe = null;
+        if (wasRunning)
+        {
+            probe = () => Probe(guest);
+        }
+
+        return new GuestRollback(guest, steps).Run(job.To, job.StartBy, probe);
+
+        async Task<ProbeResult[]> Probe(PveGuest which)
+        {
+            await owed.Run(which);
+            var prober = new Prober(host, which, job.Protection!, clock, guest.Node.Stopping);
+            return await prober.Worse(job.Protection!.Before ?? [], boots: true);
+        }
+    }
+}

@@ -1,0 +1,129 @@
+using System.Text.Json;
+using NannyOrleans.Agent.HealthChecks;
+using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.Updates;
+
+/// <summary>A service that a script was to restart, and that does not start. It may still run, if its own check has told so.</summary>
+/// <param name="Name">Its name without <c>.service</c>.</param>
+/// <param name="Problem">What the script says of it.</param>
+/// <param name="IsBrokenByUpdate">True when all speaks for the update as the cause.</param>
+internal sealed record ServiceFailure(string Name, string Problem, bool IsBrokenByUpdate);
+
+/// <summary>The services that do not start after an update.</summary>
+internal static class ServiceFailures
+{
+    private const int Most = 50;
+
+    /// <summary>Reads them from a script's document.</summary>
+    public static ServiceFailure[] Read(string output)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(output);
+            var broken = Names(document.RootElement, "services_broken_by_update");
+            var lines = Message(document.RootElement).Split('\n');
+            return [.. Names(document.RootElement, "services_failed").Take(Most).Select(name => Of(name, lines, broken.Contains(name)))];
+        }
+        catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException)
+        {
+            return [];
+        }
+    }
+
+    /// <summary>Names the probes of the units that a script has restarted, or has tried to.</summary>
+    public static HashSet<string> UnitsTried(string output) =>
+        [.. Listed(output, "services_restarted").Concat(Listed(output, "services_failed")).Select(UnitOf)];
+
+    /// <summary>Lists the services that ran after their restart, fail their probes now, and show nothing against the update.</summary>
+    /// <param name="output">The script's document.</param>
+    /// <param name="probed">The evidence of the probes.</param>
+    /// <param name="blamesNone">True when that holds for each service that was restarted.</param>
+    public static IEnumerable<ServiceFailure> FoundByProbes(string output, Evidence probed, bool blamesNone)
+    {
+        var failed = (probed.Failed ?? []).Select(probe => probe.Name).ToHashSet();
+        var owners = probed.Before!.Where(probe => failed.Contains(probe.Name)).Select(probe => probe.Owner).OfType<string>();
+        var units = failed.Concat(owners).ToHashSet();
+        var cause = blamesNone ? string.Empty : " It ran old code before this update, or its configuration was changed while it ran.";
+        return Listed(output, blamesNone ? "services_restarted" : "services_in_doubt")
+            .Where(name => units.Contains(UnitOf(name)))
+            .Take(Most)
+            .Select(name => PlainText.Of(name, 80))
+            .Select(name => new ServiceFailure(name, $"{name} fails its probes after its restart.{cause}", IsBrokenByUpdate: false));
+    }
+
+    /// <summary>Says whether a failure counts beside the probes.</summary>
+    /// <param name="failure">The service.</param>
+    /// <param name="probed">The evidence of the probes.</param>
+    /// <param name="restarted">The probes of the units that run well with another process than before.</param>
+    /// <param name="policy">The protection.</param>
+    public static bool Counts(ServiceFailure failure, Evidence probed, IReadOnlyList<string> restarted, Protection policy)
+    {
+        var unit = UnitOf(failure.Name);
+        if (policy.Ignores(unit) || policy.Ignores(ProbeResult.StartOf(failure.Name)))
+        {
+            return false;
+        }
+
+        if (probed.Failed is [_, ..])
+        {
+            return true;
+        }
+
+        // It was only slow if it runs by now. Without a unit no later look could tell when it is well again.
+        return !restarted.Contains(unit) && probed.Before!.Any(probe => probe.Name == unit);
+    }
+
+    /// <summary>Names the services that did not start after their restart, and not after the rollback either.</summary>
+    public static string[] DownAfterRollback(Evidence evidence)
+    {
+        var stillFailing = (evidence.StillFailing ?? []).Select(probe => probe.Name).ToHashSet();
+        var units = (evidence.Failed ?? []).Select(probe => ProbeResult.UnitOfStart(probe.Name)).OfType<string>();
+        return [.. units.Where(stillFailing.Contains).Select(unit => unit["unit ".Length..^".service".Length])];
+    }
+
+    /// <summary>Names the probe of a service's unit.</summary>
+    public static string UnitOf(string service) => UnitSeen.NameOf($"{service}.service");
+
+    private static string[] Listed(string output, string list)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(output);
+            return Names(document.RootElement, list);
+        }
+        catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException)
+        {
+            return [];
+        }
+    }
+
+    private static ServiceFailure Of(string name, string[] lines, bool isBrokenByUpdate)
+    {
+        var plainName = PlainText.Of(name, 80);
+        var line = Array.Find(lines, text => text.StartsWith($"{name} ", StringComparison.Ordinal));
+        return new(plainName, PlainText.Of(line ?? $"{plainName} did not start again.", 900), isBrokenByUpdate);
+    }
+
+    private static string Message(JsonElement document)
+    {
+        if (LenientJson.Property(document, "error") is { } error
+            && LenientJson.Property(error, "message") is { ValueKind: JsonValueKind.String } message)
+        {
+            return message.GetString()!;
+        }
+
+        return string.Empty;
+    }
+
+    private static string[] Names(JsonElement document, string list)
+    {
+        if (LenientJson.Property(document, list) is not { ValueKind: JsonValueKind.Array } all)
+        {
+            return [];
+        }
+
+        return [.. all.EnumerateArray().Where(name => name.ValueKind is JsonValueKind.String).Select(name => name.GetString()!)];
+    }
+}
