@@ -21,6 +21,9 @@ public static class Capability
     /// <summary>Probing sites, name servers and forwarding.</summary>
     public const string AnswerProbes = "answer-probes";
 
+    /// <summary>Checking named sites, DNS lookups, mail greetings, addresses, routes and firewall rules, and checking after a run.</summary>
+    public const string ClientChecks = "client-checks";
+
     /// <summary>Remembering its rollbacks, and reporting them after every connect.</summary>
     public const string Rollbacks = "rollbacks";
 
@@ -70,7 +73,7 @@ public static class Capability
     public static IReadOnlyList<string> All { get; } =
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
-        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes, CephDaemons,
+        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes, CephDaemons, ClientChecks,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

@@ -123,6 +123,9 @@ public static class JobCode
     /// <summary>The machine has restarted, and probes fail that passed before.</summary>
     public const string WorseAfterRestart = "worse-after-restart";
 
+    /// <summary>Health checks that passed before a run fail at its end, usually because one of the guest's providers has changed.</summary>
+    public const string WorseAfterRun = "worse-after-run";
+
     /// <summary>A restart with a check was not begun, for something that may have ended by the next try.</summary>
     public const string RestartPostponed = "restart-postponed";
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Protocol.Protections;
 
@@ -41,6 +42,10 @@ public sealed record ProtectionOrder(Protection Policy, string Owner)
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool OnlyRestartedServices { get; init; }
+
+    /// <summary>The guests that this one depends on, directly or through others; null when none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Provider>? Providers { get; init; }
 }
 
 /// <summary>A look at a guest some time after its update.</summary>
@@ -59,4 +64,12 @@ public sealed record LaterLook(IReadOnlyList<string> Probes, bool IsWorse)
     /// <summary>True for either of the two.</summary>
     [JsonIgnore]
     public bool IsAroundRestart => IsBeforeRestart || IsAfterRestart;
+
+    /// <summary>True for the health check at the end of a run, which compares all checks with those from before the run.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAfterRun { get; init; }
+
+    /// <summary>Allows the check at the end of a run to restart each broken service once; null when it may only report.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ServiceRestart? Repair { get; init; }
 }
