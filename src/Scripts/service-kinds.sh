@@ -3,7 +3,9 @@
 #
 # Its files are $notes.NAME:
 #   running     service, process, role and program of each process of a service, before the first restart
+#   units       what systemd says about all its services and targets; empty if it did not answer in full
 #   lasting     systemd's services that are no jobs
+#   supervisor  supervisord's process, and name, "auto" or "manual", state and process of each of its programs
 #   ending      the lines of running with programs that a restart would end, and that their service may not start again
 
 # The owner's names of services that do come back by themselves, one on each line.
@@ -25,6 +27,7 @@ voting_programs='patroni* etcd consul nomad zookeeper garb* *-sentinel repmgrd p
 
 # ---- Facts of the whole machine
 
+# Fails if systemd did not answer.
 note_service_kinds() {
     list_service_processes >"$notes.running"
     list_lasting_units >"$notes.lasting"
@@ -34,7 +37,8 @@ note_service_kinds() {
 #   first       the oldest process of its service
 #   part        a copy of its parent, or a package's helper from /usr/lib
 #   apart       without control groups: in a session of its own, as a login is. A restart does not reach it
-#   supervised  a program in a process group of its own that was started later than its service, so on somebody's request
+#   supervised  a program in a process group of its own that was started later than its service, so on somebody's request.
+#               Where supervisord answers, its setting decides instead of the clock: a program with autostart=false
 #   child       any other program
 list_service_processes() {
     prepare_naming
@@ -48,20 +52,31 @@ list_service_processes() {
         name_process "${process#/proc/}" || continue
         { read -r process_facts <"$process/stat"; } 2>/dev/null || continue
         printf '%s\t%s\n' "${is_service:+$name}" "$process_facts"
-    done | LC_ALL=C awk -F '\t' -v OFS='\t' -v has_groups="$has_groups" '
+    done >"$notes.facts"
+    list_supervisor_programs >"$notes.supervisor"
+    LC_ALL=C awk -F '\t' -v OFS='\t' -v has_groups="$has_groups" '
+        function is_run_by_supervisor(pid) { return (pid in supervisor) && supervisor[pid] == parent[pid] }
+        # What a program of supervisord starts is late only if it is later than that program.
+        function start_of_owner(pid,   up) {
+            for (up = parent[pid]; up > 1; up = parent[up]) if (is_run_by_supervisor(up)) return start[up]
+            return start[oldest[service[pid]]]
+        }
         function role(pid,   first, is_adopted) {
             first = oldest[service[pid]]
             is_adopted = service[parent[pid]] != service[pid]
             if (pid == first) return "first"
+            if (is_run_by_supervisor(pid)) return autostarts[pid] ? "child" : "supervised"
             if ((pid in is_helper) || (is_copy[pid] && !is_adopted)) return "part"
             if (!has_groups && session[pid] != session[first]) return "apart"
-            if ((leader[pid] == pid || is_adopted) && start[pid] > start[first] + 300) return "supervised" # in hundredths of a second
+            # Times are in hundredths of a second.
+            if ((leader[pid] == pid || is_adopted) && start[pid] > start_of_owner(pid) + 300) return "supervised"
             return "child"
         }
         FILENAME == ARGV[1] {
             if (/ -> \/usr\/lib(64|exec)?\// && !/\/jvm\// && sub(/.* \/proc\//, "")) is_helper[$0 + 0] = 1
             next
         }
+        FILENAME == ARGV[2] { supervisor[$5] = $1; autostarts[$5] = $3 == "auto"; next }
         {
             pid = $2 + 0; pids[++count] = pid; service[pid] = $1
             name = rest = substr($0, length($1) + 2); sub(/.*\) /, "", rest); split(rest, words, " ")
@@ -79,16 +94,66 @@ list_service_processes() {
                 pid = pids[i]
                 if (service[pid] != "" && !has_ended[pid]) print service[pid], pid, role(pid), program[pid]
             }
-        }' "$notes.programs" -
+        }' "$notes.programs" "$notes.supervisor" "$notes.facts"
+}
+
+# Prints the lines of the file supervisor. supervisord is asked, because only it can match names and processes: programs overwrite their
+# environment, and names come from templates. A supervisord that does not answer gets no lines.
+list_supervisor_programs() {
+    sed -n 's/^[^	]*	\([0-9]*\) (supervisord) .*/\1/p' "$notes.facts" | while read -r supervisor; do
+        # Its command line names code that is run here as root, and any process can take this name.
+        grep -qsE '^Uid:[[:space:]]+0[[:space:]]' "/proc/$supervisor/status" || continue
+        ask_supervisor "$supervisor" avail >"$notes.supervisor-settings" || continue
+        # The exit code is no help, since it also reports programs that do not run.
+        ask_supervisor "$supervisor" status | awk -v OFS='\t' -v supervisor="$supervisor" '
+            FILENAME == ARGV[1] { if (NF > 3 && $(NF - 1) ~ /^(auto|manual)$/) setting[$1] = $(NF - 1); next }
+            $2 ~ /^(STOPPED|STARTING|RUNNING|BACKOFF|STOPPING|EXITED|FATAL)$/ {
+                print supervisor, $1, (($1 in setting) ? setting[$1] : "manual"), $2, ($3 == "pid" ? $4 + 0 : 0)
+            }' "$notes.supervisor-settings" -
+    done
+}
+
+# ask_supervisor PID COMMAND: runs the supervisorctl that belongs to that supervisord, with the same configuration file.
+ask_supervisor() (
+    client=supervisorctl
+    configuration=
+    previous=
+    tr '\0' '\n' <"/proc/$1/cmdline" >"$notes.arguments"
+    while IFS= read -r argument; do
+        case $previous in -c | --configuration) configuration=$argument ;; esac
+        case $argument in
+            --configuration=*) configuration=${argument#*=} ;;
+            -c?*) configuration=${argument#-c} ;;
+            /*/supervisord) [ ! -f "${argument%d}ctl" ] || client=${argument%d}ctl ;;
+        esac
+        previous=$argument
+    done <"$notes.arguments"
+    case $configuration in '' | /*) ;; *) configuration=/proc/$1/cwd/$configuration ;; esac
+    cd / && timeout 30 "$client" ${configuration:+-c "$configuration"} "$2"
+) </dev/null 2>/dev/null 3>&- 4<&-
+
+# list_stopped_supervisor_programs [SERVICE]: prints the programs with autostart that somebody has stopped, one name on each line. A restart
+# or a reboot would start them. Programs that have ended or failed by themselves do not count. Call it after note_service_kinds.
+list_stopped_supervisor_programs() {
+    service_name=${1:-} awk -F '\t' '
+        FILENAME == ARGV[1] { if (ENVIRON["service_name"] == "" || $1 == ENVIRON["service_name"]) is_asked[$2] = 1; next }
+        ($1 in is_asked) && $3 == "auto" && $4 ~ /^STOPP/ { print $2 }' "$notes.running" "$notes.supervisor"
+}
+
+# Writes the file units. On a busy machine the answer can be cut off, and a part of it would make enabled services look like jobs.
+note_units() {
+    properties=Id,Names,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,BusName,Restart,UnitFileState,ActiveState,After
+    timeout 30 systemctl show -p "$properties" --all '*.target' '*.service' >"$notes.units" 2>/dev/null || : >"$notes.units"
+    [ -s "$notes.units" ]
 }
 
 # A service lasts if the boot, a socket or the bus starts it, if systemd keeps it running, or if it is a part of such a one. A job may be
 # tried again after a failure, too, but it has no [Install]. Across a restart of the machine, being kept running does not help.
+# Fails, and prints nothing, if systemd did not answer.
 list_lasting_units() {
     [ -d /run/systemd/system ] || return 0
-    properties=Id,Names,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,BusName,Restart,UnitFileState
-    timeout 30 systemctl show -p "$properties" --all '*.target' '*.service' 2>/dev/null |
-        awk -v RS= -F '\n' -v boots="${restarts_machine:-}" '
+    note_units || return 1
+    awk -v RS= -F '\n' -v boots="${restarts_machine:-}" '
         function lasts(unit,   others, many, i) {
             if (unit in is_lasting) return 1
             if (seen[unit]++) return 0
@@ -113,7 +178,7 @@ list_lasting_units() {
                 split("", seen)
                 if (lasts(units[at] "") && sub(/[.]service$/, "", units[at])) print units[at]
             }
-        }'
+        }' "$notes.units"
 }
 
 # ---- One service
@@ -146,6 +211,9 @@ may_not_come_back() {
     elif [ -n "$ends_children" ] && grep -q '	supervised	' "$notes.own"; then
         spared='they run programs that were started later, and that a restart may not bring back'
         remedy='Restart them yourself, and start those programs again.'
+    elif [ -z "${restarts_machine:-}" ] && find_stopped_programs; then # the check before a reboot has its own words for these
+        spared="a restart would start programs that are stopped now ($stopped_programs)"
+        remedy='Start those programs, or set autostart=false for them.'
     elif find_locked_key; then
         spared="their configuration names a key with a passphrase, $locked_key"
         remedy='Restart them yourself, and give the passphrase.'
@@ -164,6 +232,12 @@ is_named_by_owner() {
 # is_one_of PATTERNS: by the name of the service, or of its first program.
 # shellcheck disable=SC2086 # a list of words
 is_one_of() { is_named "$examined" $1 || is_named "$(awk -F '\t' '$3 == "first" { print $4 }' "$notes.own")" $1; }
+
+# Sets stopped_programs to their names, separated by commas. Fails if there is none.
+find_stopped_programs() {
+    stopped_programs=$(list_stopped_supervisor_programs "$examined" | awk '{ printf "%s%s", (NR > 1 ? ", " : ""), $0 }')
+    [ -n "$stopped_programs" ]
+}
 
 is_job() {
     if [ -d /run/systemd/system ]; then

@@ -233,13 +233,14 @@ name_process() {
 
 # choose_services [asked]: writes chosen, along and left. All are chosen before the first is restarted, which may end another one.
 choose_services() {
-    for list in wishes chosen along ending; do : >"$notes.$list"; done
+    for list in wishes chosen along ending units; do : >"$notes.$list"; done
     # Lines of a name and who wants it restarted.
     [ -z "${1:-}" ] || awk -F '\t' '{ print $2 "\tasked" }' "$notes.old" >"$notes.wishes"
     [ -z "$is_automatic" ] || add_choice_of_needrestart
     [ -s "$notes.wishes" ] || return 0
+    is_systemd_silent=
+    note_service_kinds || is_systemd_silent=1
     order_wishes >"$notes.candidates"
-    note_service_kinds
     read_group $$
     carrier=
     case $group/ in *.service/*) carrier=$group/; carrier=${carrier%%.service/*}; carrier=${carrier##*/} ;; esac
@@ -250,7 +251,9 @@ choose_services() {
             leave_service "$spared"
         elif [ ! -d /run/systemd/system ]; then
             choose_init_script
-        elif [ "$service" = systemd ]; then
+        elif [ -n "$is_systemd_silent" ] && [ "$mode" = apply ]; then
+            leave_service 'systemd did not answer in time' 'Restart the services again when the machine is less busy.'
+        elif [ -n "$is_systemd_silent" ] || [ "$service" = systemd ]; then # after a dry run, the restart itself asks systemd again
             choose_service
         else
             choose_unit
@@ -261,25 +264,24 @@ choose_services() {
 # Prints each name once, with its wish. systemd comes first: it starts the others. A unit comes after those that it is ordered after, also
 # by way of others, as of postgresql.service. One systemctl for all would not do that: it makes a transaction for each unit.
 order_wishes() {
-    : >"$notes.order"
-    [ ! -d /run/systemd/system ] || timeout 30 systemctl show -p Id,After --state=active '*.target' '*.service' >"$notes.order" 2>/dev/null
     LC_ALL=C sort -u "$notes.wishes" | awk -F '\t' '
         function visit(unit, earlier, many, i) {
             if (seen[unit]++) return
-            many = split(after[unit], earlier, " ")
+            many = is_inactive[unit] ? 0 : split(after[unit], earlier, " ")
             for (i = 1; i <= many; i++) visit(earlier[i] "")
             if (unit in wish) print substr(unit, 1, length(unit) - 8) "\t" wish[unit]
         }
         FILENAME == ARGV[1] {
-            if ($0 == "") id = list = ""
+            if ($0 == "") id = list = state = ""
             if (/^Id=/) id = substr($0, 4)
             if (/^After=/) list = substr($0, 7)
-            if (id != "") after[id] = list
+            if (/^ActiveState=/) state = substr($0, 13)
+            if (id != "") { after[id] = list; is_inactive[id] = state != "" && state != "active" }
             next
         }
         ($1 ".service") in wish { wish[$1 ".service"] = "both"; next }
         { units[++count] = $1 ".service"; wish[$1 ".service"] = $2 }
-        END { visit("systemd.service"); for (at = 1; at <= count; at++) visit(units[at] "") }' "$notes.order" -
+        END { visit("systemd.service"); for (at = 1; at <= count; at++) visit(units[at] "") }' "$notes.units" -
 }
 
 restart_old_services() {

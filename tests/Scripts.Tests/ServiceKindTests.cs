@@ -104,6 +104,54 @@ public sealed class ServiceKindTests
     }
 
     [Fact]
+    public async Task A_supervisord_is_restarted_only_if_that_starts_exactly_the_programs_that_run_now()
+    {
+        // supervisor NAME DELAY auto|manual: its program starts after DELAY seconds. The answers are those of supervisorctl 4.2.
+        await using var machine = await ServiceMachine.Start("""
+            mkdir /opt/venv /answers; cp /usr/bin/perl /opt/venv/supervisord
+            printf '#!/bin/sh\ncat "$2.$3"; [ $3 != status ] || exit 3\n' >/opt/venv/supervisorctl; chmod +x /opt/venv/supervisorctl
+            echo 'sleep shift; $pid = fork or do { setpgrp; exec "sleep", "infinity" }; $| = 1; print "$pid\n"; sleep' >/opt/supervise
+            supervisor() {
+                unit $1 KillMode=process 'ExecStop={ path=/bin/true ; }'; kill $pid
+                LD_PRELOAD=/usr/lib/libtls.so setsid /opt/venv/supervisord /opt/supervise $2 -c /answers/$1 </dev/null >/run/$1.child 2>&1 &
+                echo $! >/run/$1.pid; echo "MainPID=$!" >>/units/$1.service; mount --bind /run/$1.group /proc/$!/cgroup
+                printf '%s\n' "shop:web  in use  $3  999:999" 'export  in use  manual  999:999' >/answers/$1.avail
+            }
+            supervisor slow 4 auto; supervisor silent 4 auto; supervisor manual 0 manual; supervisor paused 0 auto
+            for name in slow silent manual paused; do
+                until [ -s /run/$name.child ]; do sleep 0.05; done; read -r child </run/$name.child
+                mount --bind /run/$name.group /proc/$child/cgroup
+                printf '%s\n' "shop:web  RUNNING  pid $child, uptime 0:00:09" 'export  STOPPED  Not started' >/answers/$name.status
+            done
+            echo 'mailer  in use  auto  999:999' >>/answers/paused.avail; echo 'mailer  STOPPED  Jan 01 01:10 AM' >>/answers/paused.status
+            echo 'migrate  in use  auto  999:999' >>/answers/slow.avail; echo 'migrate  EXITED  Jan 01 01:10 AM' >>/answers/slow.status
+            echo 'unix:///var/run/supervisor.sock no such file' >/answers/silent.status
+            """);
+
+        var run = await machine.PatchWith(After);
+
+        Assert.Equal((0, "slow"), (run.ExitCode, run["services_restarted"]));
+        Assert.Contains("that a restart may not bring back: manual, silent.", run["warnings"], StringComparison.Ordinal);
+        Assert.Contains("would start programs that are stopped now (mailer): paused.", run["warnings"], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_list_of_units_that_is_cut_off_makes_no_service_a_job()
+    {
+        await using var machine = await ServiceMachine.Start("""
+            unit cron; unit postfix
+            sed -i '2a case "$*" in *"*.target"*) echo >>/asked; echo Id=cron.service; cat /units/cron.service; exit 124 ;; esac' \
+                /usr/local/bin/systemctl
+            """);
+
+        var run = await machine.PatchWith(After);
+
+        Assert.Equal((0, ""), (run.ExitCode, run["services_restarted"]));
+        Assert.Contains("since systemd did not answer in time: cron, postfix.", run["warnings"], StringComparison.Ordinal);
+        Assert.Equal("\n", machine.Read("/asked"));
+    }
+
+    [Fact]
     public async Task A_service_that_asks_for_a_password_does_not_count_against_the_update_and_is_not_restarted_again()
     {
         await using var machine = await ServiceMachine.Start("""
