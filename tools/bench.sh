@@ -15,7 +15,7 @@ bench_command() {
     if [[ " ${projects[*],,} " == *" bench/patch/"* ]]; then need_packages ansible-core linux-perf; fi
     if [[ " ${projects[*],,} " == *" bench/"@(dashboard|homelab)/* ]]; then need_packages chromium-headless-shell; fi
     if [[ " ${projects[*],,} " == *" bench/schedules/"* ]]; then need_packages libfaketime; fi
-    if [[ " ${projects[*],,} " == *" bench/unattended/"* ]]; then need_packages libfaketime curl gpg gpg-agent iproute2; fi
+    if [[ " ${projects[*],,} " == *" bench/unattended/"* ]]; then need_packages libfaketime curl gpg gpg-agent iproute2 patchelf python3; fi
     trap end_compiler EXIT
     # The benchmarks start these as programs; the exploration starts none, and failover those that it builds itself.
     if [[ ${projects[*],,} != bench/@(explore/explore|failover/failover).csproj ]]; then

@@ -174,6 +174,7 @@ install_test_packages() {
     # mmdebstrap and busybox: the patch scripts' tests. clang and zlib1g-dev: native programs. lxc, dpkg-dev, gpg, gpg-agent: the lab.
     if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then packages+=(mmdebstrap busybox lxc dpkg-dev gpg gpg-agent); fi
     if has Agent; then packages+=(dosfstools mtools); fi # they make and fill boot partitions
+    if has EndToEnd && [[ $size == long ]]; then packages+=(patchelf python3); fi # the bad updates and the clients of the nights
     if has Demo; then packages+=(curl jq); fi
     if has Deploy; then packages+=(dpkg-dev gpg gpg-agent gpgv openssl); fi # they make and check a release
     if has Domain; then packages+=(distro-info-data systemd); fi # they judge the table of releases, and calendar events

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace NannyOrleans.Bench.Unattended;
 
 /// <summary>The command line.</summary>
-/// <param name="Seed">Decides in which week each thing happens.</param>
+/// <param name="Seed">Decides in which week each thing happens, or is the seed of the first night.</param>
 /// <param name="Weeks">The length of the year.</param>
 /// <param name="With">Who installs the updates.</param>
 /// <param name="Programs">The clone whose programs and manual are used.</param>
@@ -15,10 +15,23 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
 
     public const string Usage = """
         Usage: ./nanny bench unattended [--seed NUMBER] [--weeks 6..52] [--with nannyorleans|unattended-upgrades|loop] [--clone DIR]
+               ./nanny bench unattended --nights NUMBER [--seed NUMBER] [--parallel NUMBER] [--keep DIR] [--clone DIR]
 
         Plays a homelab through a year, and judges it from outside. The default is seed 1, 52 weeks, with NannyOrleans.
         A shorter year has each kind of event too. --clone takes the built programs and the manual of another clone.
+
+        With --nights, it plays independent nights with generated faults in guests that depend on each other. Their seeds count up
+        from --seed, so `--nights 1 --seed 7` replays night 7. --keep saves the logs of each night.
         """;
+
+    /// <summary>How many nights to play; 0 for the year.</summary>
+    public int Nights { get; private init; }
+
+    /// <summary>How many nights run at the same time.</summary>
+    public int Parallel { get; private init; } = 3;
+
+    /// <summary>The directory for the logs of the nights; null to discard them.</summary>
+    public string? Keep { get; private init; }
 
     /// <summary>Reads it; null when it is wrong.</summary>
     public static Options? Read(string[] words)
@@ -31,6 +44,9 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
             {
                 ["--seed", _] when isNumber => options with { Seed = number },
                 ["--weeks", _] when number is >= 6 and <= 52 => options with { Weeks = number },
+                ["--nights", _] when number > 0 => options with { Nights = number },
+                ["--parallel", _] when number > 0 => options with { Parallel = number },
+                ["--keep", var folder] => options with { Keep = Path.GetFullPath(folder) },
                 ["--with", Nanny or UnattendedUpgrades or ShellLoop] => options with { With = pair[1] },
                 ["--clone", var clone] => options with { Programs = new Programs(Path.GetFullPath(clone)) },
                 _ => null,

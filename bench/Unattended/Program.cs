@@ -1,12 +1,19 @@
 using NannyOrleans.Bench.Unattended;
 using NannyOrleans.Bench.Unattended.Contenders;
 using NannyOrleans.Bench.Unattended.Judging;
+using NannyOrleans.Bench.Unattended.Nights;
 using NannyOrleans.Bench.Unattended.World;
 
 if (Options.Read(args) is not { } options)
 {
     Console.Error.WriteLine(Options.Usage);
     return args is ["--help"] ? 0 : 2;
+}
+
+if (options.Nights > 0)
+{
+    await Series.Play(options);
+    return 0;
 }
 
 var scenario = new Scenario(options.Seed, options.Weeks, DateTimeOffset.UtcNow);

@@ -1,0 +1,60 @@
+namespace NannyOrleans.Bench.Unattended.Nights;
+
+/// <summary>One node of the lab with the estate's containers. Disposing it removes them.</summary>
+internal sealed class Lab(string folder) : IAsyncDisposable
+{
+    public const string Node = "pve1";
+
+    /// <summary>The lab's plan, in which all guests are stopped.</summary>
+    public static IEnumerable<string> Plan => Guest.All
+        .Select(guest => $"guest {guest.Vmid} lxc {Node} off {guest.Name} packages={$"ca-certificates+{guest.Packages}".TrimEnd('+')}")
+        .Prepend($"host 1 {Node} 10.99.0.11");
+
+    public string NodeRoot => $"{folder}/hosts/{Node}";
+
+    /// <summary>The variable with which a program finds the node's commands, such as <c>pct</c>.</summary>
+    public string NodePath => $"PATH={NodeRoot}/usr/sbin:{NodeRoot}/usr/bin:/usr/sbin:/usr/bin";
+
+    /// <summary>Gets the directory with a container's layers: <c>upper</c> has its changes, and <c>base</c> lists the others.</summary>
+    public string GetFolder(Guest guest) => $"{folder}/lxc/{guest.Vmid}";
+
+    public async Task Create()
+    {
+        await File.WriteAllLinesAsync($"{folder}.plan", Plan);
+        await Run("up", "--plan", $"{folder}.plan");
+        foreach (var guest in new[] { Guest.Server, Guest.Database, Guest.Home })
+        {
+            await Configure(guest, "memory", "1024");
+        }
+    }
+
+    public Task<string> Run(params string[] words) => Command.Run([Programs.Lab, .. words, "--dir", folder]);
+
+    public Task Configure(Guest guest, string key, string value) => Run("conf", $"{guest.Vmid}", key, value);
+
+    public Task WriteClusterFile(string name, string content) =>
+        Command.Run("/bin/sh", "-c", "printf %s \"$0\" | \"$@\"", content, Programs.Lab, "write", name, "--dir", folder);
+
+    public Task RunPct(string verb, Guest guest) => Command.Run("env", NodePath, "pct", verb, $"{guest.Vmid}");
+
+    /// <summary>Builds a command that runs as root in a guest, past Proxmox VE.</summary>
+    public string[] BuildCommand(Guest guest, params string[] words) =>
+    [
+        "/usr/bin/lxc-attach", "-P", $"{folder}/lxc", "-n", $"{guest.Vmid}", "--",
+        "/usr/bin/env", "-i", "PATH=/usr/sbin:/usr/bin", "HOME=/root", .. words,
+    ];
+
+    /// <summary>Counts a guest's tasks of one type, such as <c>vzrollback</c>, in Proxmox VE's task log.</summary>
+    public int CountTasks(Guest guest, string type)
+    {
+        var index = $"{NodeRoot}/var/log/pve/tasks/index";
+        if (!File.Exists(index))
+        {
+            return 0;
+        }
+
+        return File.ReadLines(index).Count(line => line.Contains($":{type}:{guest.Vmid}:", StringComparison.Ordinal));
+    }
+
+    public async ValueTask DisposeAsync() => await Run("down");
+}

@@ -1,0 +1,49 @@
+namespace NannyOrleans.Bench.Unattended.Nights;
+
+/// <summary>How a night went.</summary>
+/// <param name="Plan">What was drawn for it.</param>
+/// <param name="Diary">What the schedules did.</param>
+/// <param name="Judgement">Its score; null if it could not be finished.</param>
+/// <param name="Stores">What became of the clients' writes.</param>
+/// <param name="Duration">How long it took, including the setup.</param>
+internal sealed record NightResult(NightPlan Plan, List<string> Diary, Judgement? Judgement, List<Store> Stores, TimeSpan Duration)
+{
+    public string Describe() => string.Join("\n  ", ListLines().Prepend($"night {Plan.Seed} ({Duration.TotalSeconds:F0} s)"));
+
+    private IEnumerable<string> ListLines()
+    {
+        yield return $"fault: {Plan.Fault?.ToString() ?? "none"}";
+        yield return $"good updates: {string.Join(", ", Plan.Updates.Where(update => !update.IsBad))}";
+        if (Plan.HasManualNatRules)
+        {
+            yield return "the gateway's NAT rules were loaded by hand";
+        }
+
+        if (Plan.HasManualService)
+        {
+            yield return "rsync runs without being enabled";
+        }
+
+        foreach (var line in Diary.Concat(Judgement?.Lines ?? []))
+        {
+            yield return line;
+        }
+
+        if (Judgement is null)
+        {
+            yield break;
+        }
+
+        foreach (var store in Stores.Where(store => store.Lost is not 0))
+        {
+            yield return store.Lost is null
+                ? $"the {store.Acknowledged} writes of {store.Client} could not be read back"
+                : $"MISSED writes: {store.Client} has lost {store.Lost} of {store.Acknowledged} acknowledged writes";
+        }
+
+        var outages = Judgement.Outages;
+        var byClient = outages.GroupBy(outage => outage.Client.Name)
+            .Select(group => $"{group.Key} {string.Join("+", group.Select(outage => $"{outage.Seconds:F0}"))}");
+        yield return $"all outages: {outages.Count}, {outages.Sum(outage => outage.Seconds):F0} s: {string.Join(", ", byClient)}";
+    }
+}

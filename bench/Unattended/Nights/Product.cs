@@ -1,0 +1,151 @@
+using System.Diagnostics;
+using System.Text.Json;
+using static NannyOrleans.Bench.Unattended.Contenders.Installation;
+
+namespace NannyOrleans.Bench.Unattended.Nights;
+
+/// <summary>NannyOrleans in one night: connects the agent, follows the checklist, and starts the schedules.</summary>
+internal sealed class Product(Estate estate, Build build, string logs, CancellationToken cancellationToken) : IAsyncDisposable
+{
+    private readonly Api api = new(estate.ServerPort);
+    private readonly Dictionary<Guest, string> ids = [];
+    private Process? agent;
+
+    public async Task Install()
+    {
+        await Wait.Until("the server's start", async () => await api.GetText("/readyz") is not null, cancellationToken);
+        await api.SignIn();
+        await RegisterAgent();
+        await api.CreateToken();
+        agent = Scripts.Launch($"{logs}/agent.log", ["env", .. BuildAgentCommand("run")]);
+        await Wait.Until("the first check of each guest", HasCheckedAllGuests, cancellationToken);
+
+        string[] variables = [$"PATH={build.CtlFolder}:/usr/bin", $"HOME={estate.Lab.NodeRoot}", $"NANNY_URL={api.Url}"];
+        const string Webhook = "nannyctl notification target set owner --kind webhook --address http://hooks.example.net:8025/";
+        foreach (var line in build.Checklist.Append(Webhook))
+        {
+            await Command.Run(["env", .. variables, $"NANNY_TOKEN={api.Token}", "/bin/sh", "-c", line]);
+        }
+
+        await WaitUntilIdle();
+    }
+
+    /// <summary>Starts a run of a schedule now, and returns its summary when it has ended.</summary>
+    public async Task<string> RunSchedule(string name)
+    {
+        var id = Text(await api.Post($"/api/schedules/{name}/runs", new { }), "id");
+        JsonElement run = default;
+        await Wait.Until($"the run of {name}", async () =>
+        {
+            run = await api.Get($"/api/schedules/{name}/runs/{id}");
+            return Text(run, "run", "ended_at").Length > 0;
+        }, cancellationToken);
+        await File.WriteAllTextAsync($"{logs}/run-{name}.json", run.ToString());
+        return Text(run, "run", "text");
+    }
+
+    /// <summary>Waits until no task is open and no update is waiting for its second health check.</summary>
+    public Task WaitUntilIdle()
+    {
+        // One task often leads to the next, so a single quiet moment is not enough.
+        var quietPolls = 0;
+        return Wait.Until("the end of all tasks", async () =>
+        {
+            quietPolls = await IsIdle() ? quietPolls + 1 : 0;
+            return quietPolls >= 3;
+        }, cancellationToken);
+    }
+
+    /// <summary>Waits for the next search for alerts, and then reads what the owner would find in the morning.</summary>
+    public async Task<Morning> ReadMorning()
+    {
+        var now = DateTimeOffset.UtcNow;
+        await Wait.Until("a search for alerts", async () =>
+            Contenders.Pace.Time(Text(await api.Get("/api/alerts/search"), "succeeded_at")) > now, cancellationToken);
+        var alerts = await api.List("/api/alerts?state=all&per_page=1000");
+        var machines = await api.List("/api/agents?fields=id,name,verdict");
+        var notifications = File.ReadLines(estate.NotificationsFile).Select(line => JsonElement.Parse(line));
+        return new(ids, machines, alerts, [.. notifications]);
+    }
+
+    /// <summary>Saves the alerts, the machines, the tasks and the output of each task that is not a successful check.</summary>
+    public async Task SaveState()
+    {
+        await File.WriteAllTextAsync($"{logs}/alerts.json", await api.GetText("/api/alerts?state=all&per_page=1000"));
+        await File.WriteAllTextAsync($"{logs}/machines.json", await api.GetText("/api/agents"));
+        var tasks = await api.List("/api/patches?per_page=1000&sort=created_at");
+        await File.WriteAllLinesAsync($"{logs}/tasks.jsonl", tasks.Select(task => task.ToString()));
+        foreach (var task in tasks.Where(task => Text(task, "work") is not "check" || Text(task, "status") is not "succeeded"))
+        {
+            var id = Text(task, "operation_id");
+            await File.WriteAllTextAsync($"{logs}/task-{Text(task, "name")}-{id}.json", await api.GetText($"/api/operations/{id}"));
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Scripts.Stop(agent);
+        api.Dispose();
+    }
+
+    private async Task<bool> IsIdle()
+    {
+        // Health checks and reboots are not in the list of update tasks, but every job has a directory on the node.
+        var journal = new DirectoryInfo($"{estate.Lab.NodeRoot}/var/lib/nannyagent/jobs");
+        if (journal.Exists && journal.GetDirectories().Any(job => job.Extension is "" && !File.Exists($"{job.FullName}/reported")))
+        {
+            return false;
+        }
+
+        foreach (var id in ids.Values)
+        {
+            var aftercare = await api.Get($"/api/agents/{id}/aftercare");
+            if (Text(aftercare, "state") is "watched")
+            {
+                var remaining = Contenders.Pace.Time(Text(aftercare, "next_look_at")) - DateTimeOffset.UtcNow;
+                await Task.Delay(TimeSpan.FromSeconds(Math.Clamp(remaining.TotalSeconds, 0, 30)), cancellationToken);
+                return false;
+            }
+        }
+
+        return await api.List("/api/patches?status=pending,running") is [];
+    }
+
+    private async Task<bool> HasCheckedAllGuests()
+    {
+        foreach (var machine in await api.List("/api/agents?fields=id,name,facets"))
+        {
+            var guest = Guest.All.FirstOrDefault(guest => guest.Name == Text(machine, "name"));
+            if (guest is not null && Text(machine, "facets", "packages", "state") is not ("" or "unknown"))
+            {
+                ids[guest] = Text(machine, "id");
+            }
+        }
+
+        return ids.Count == Guest.All.Count;
+    }
+
+    private async Task RegisterAgent()
+    {
+        var settings = Directory.CreateDirectory($"{estate.Lab.NodeRoot}/etc/nannyagent").FullName;
+        await File.WriteAllTextAsync($"{settings}/config.yml", $"api_url: {api.Url}\nproxmox_mode: true\n");
+        var start = new ProcessStartInfo("env", BuildAgentCommand("register", "--api-url", api.Url)) { RedirectStandardOutput = true };
+        using var register = Process.Start(start)!;
+        while (await register.StandardOutput.ReadLineAsync() is { } line)
+        {
+            if (line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is ["code:", var code])
+            {
+                await api.PostForm("/device", new() { ["user_code"] = code, ["decision"] = "approve" });
+            }
+        }
+
+        await register.WaitForExitAsync();
+        if (register.ExitCode is not 0)
+        {
+            throw new InvalidOperationException("The agent could not register.");
+        }
+    }
+
+    private string[] BuildAgentCommand(params string[] words) =>
+        [estate.Lab.NodePath, build.Agent, "--root", estate.Lab.NodeRoot, .. words];
+}

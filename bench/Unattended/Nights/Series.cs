@@ -1,0 +1,87 @@
+using System.Runtime.InteropServices;
+
+namespace NannyOrleans.Bench.Unattended.Nights;
+
+/// <summary>Plays the nights of consecutive seeds, and sums them up.</summary>
+internal static class Series
+{
+    public static async Task Play(Options options)
+    {
+        // After Ctrl-C the labs are removed, and the nights that have ended still get their figures.
+        using var interruption = new CancellationTokenSource();
+        using var onInterrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Interrupt);
+        using var onTerminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Interrupt);
+
+        Console.WriteLine($"{options.Nights} nights from seed {options.Seed}, {options.Parallel} at a time");
+        var folder = Directory.CreateDirectory(Path.Combine(Path.GetTempPath(), $"nights-{Environment.ProcessId}")).FullName;
+        List<NightResult> results = [];
+        try
+        {
+            await PlayNights(options, folder, results, interruption.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            Console.WriteLine($"Interrupted after {results.Count} nights.");
+        }
+        finally
+        {
+            await Command.Try(["rm", "-rf", "--one-file-system", folder]);
+        }
+
+        PrintFigures(results, options.Nights);
+
+        void Interrupt(PosixSignalContext context)
+        {
+            context.Cancel = true;
+            interruption.Cancel();
+        }
+    }
+
+    private static async Task PlayNights(Options options, string folder, List<NightResult> results, CancellationToken cancellationToken)
+    {
+        var build = new Build($"{folder}/build");
+        await build.CopyFrom(options.Programs);
+        var template = await Template.Prepare(folder);
+        await using var archive = new Archive(template, $"{folder}/gpg");
+        await archive.CreateKey();
+
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = options.Parallel, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(Enumerable.Range(options.Seed, options.Nights), parallel, async (seed, _) =>
+        {
+            var logs = options.Keep is null ? null : $"{options.Keep}/night-{seed}";
+            var result = await new Night(new NightPlan(seed), $"{folder}/{seed}", logs, cancellationToken).Play(template, archive, build);
+            lock (results)
+            {
+                results.Add(result);
+                Console.WriteLine(result.Describe());
+            }
+        });
+    }
+
+    private static void PrintFigures(List<NightResult> results, int planned)
+    {
+        var nights = results.Select(result => result.Judgement).OfType<Judgement>().ToList();
+        var stores = results.SelectMany(result => result.Stores).ToList();
+        var outages = nights.SelectMany(night => night.Outages).ToList();
+        var repaired = nights.Sum(night => night.Repaired);
+        var reported = nights.Sum(night => night.Reported);
+        var judged = repaired + reported + nights.Sum(night => night.Missed);
+        Console.WriteLine($"{judged} lasting outages in {nights.Count} nights: {repaired} repaired, {reported} reported, "
+            + $"{judged - repaired - reported} missed. {stores.Sum(store => store.Acknowledged)} writes were acknowledged.");
+
+        Figures.AtLeast("outages-repaired-or-reported", judged is 0 ? 100 : 100.0 * (repaired + reported) / judged, "%", 95);
+        Figures.AtMost("good-updates-rolled-back", nights.Sum(night => night.GoodUpdatesRolledBack), "guests", 0);
+        Figures.AtMost("fault-free-nights-left-down", nights.Count(night => night.IsFaultFree && night.HasLeftServiceDown), "nights", 0);
+        Figures.AtMost("acknowledged-writes-lost", stores.Sum(store => store.Lost ?? 0), "writes", 0);
+
+        // Without these three, a product that installs nothing or never finishes would meet the targets above.
+        Figures.AtLeast("lasting-outages", judged, "outages", nights.Count(night => !night.IsFaultFree) / 2);
+        Figures.AtMost("good-updates-not-installed", nights.Sum(night => night.GoodUpdatesNotInstalled), "updates", 0);
+        Figures.AtMost("nights-not-finished", planned - nights.Count, "nights", 0);
+
+        // These have no target yet, and are there to compare builds.
+        Figures.AtLeast("all-outages", outages.Count, "outages", 0);
+        Figures.AtLeast("all-outages-time", outages.Sum(outage => outage.Seconds), "s", 0);
+        Figures.Print();
+    }
+}

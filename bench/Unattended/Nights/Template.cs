@@ -1,0 +1,76 @@
+namespace NannyOrleans.Bench.Unattended.Nights;
+
+/// <summary>The configured guests and an index of their packages. It is made once and kept in the lab's cache.</summary>
+internal sealed class Template
+{
+    private Template()
+    {
+    }
+
+    public string Folder { get; } = $"/var/cache/nanny-lab/nights-{Scripts.ComputeKey(["set-up.sh"], Lab.Plan)}";
+
+    /// <summary>The index of the packages in <c>pool</c>, as apt reads it.</summary>
+    public string IndexFile => $"{Folder}/Packages";
+
+    public static async Task<Template> Prepare(string scratch)
+    {
+        var template = new Template();
+        if (!Directory.Exists(template.Folder))
+        {
+            await Console.Error.WriteLineAsync("Setting up the guests. This is done once, and takes some minutes.");
+            await template.Build(scratch);
+        }
+
+        return template;
+    }
+
+    /// <summary>Gives a stopped guest the files of the template.</summary>
+    public Task CopyTo(Lab lab, Guest guest) => RunTar(lab.GetFolder(guest), "-xf", $"{Folder}/{guest}.tar");
+
+    private async Task Build(string scratch)
+    {
+        var building = $"{Folder}.{Environment.ProcessId}";
+        Directory.CreateDirectory($"{building}/pool");
+        try
+        {
+            await SetUpGuests(building, scratch);
+            await File.WriteAllTextAsync($"{building}/Packages", await Command.Run("env", "-C", building, "dpkg-scanpackages", "pool"));
+
+            // Another run may have been faster.
+            if (!Directory.Exists(Folder))
+            {
+                Directory.Move(building, Folder);
+            }
+        }
+        finally
+        {
+            await Command.Run("rm", "-rf", building);
+        }
+    }
+
+    private static async Task SetUpGuests(string building, string scratch)
+    {
+        await using var lab = new Lab($"{scratch}/template");
+        await lab.Create();
+        await Task.WhenAll(Guest.All.Select(async guest =>
+        {
+            await lab.RunPct("start", guest);
+            await Command.Run(lab.BuildCommand(guest, Scripts.BuildCommand("set-up.sh", guest.Name)));
+            await lab.RunPct("shutdown", guest);
+            await RunTar(lab.GetFolder(guest), "-cf", $"{building}/{guest}.tar", "--exclude=*.journal", "upper", "base");
+        }));
+
+        var layers = Guest.All.SelectMany(guest => File.ReadAllText($"{lab.GetFolder(guest)}/base").Split(':'));
+        var packages = layers.Select(layer => $"{layer}/srv/debs").Where(Directory.Exists).SelectMany(Directory.GetFiles);
+        foreach (var package in packages.DistinctBy(GetPackageName))
+        {
+            File.CreateSymbolicLink($"{building}/pool/{GetPackageName(package)}.deb", package);
+        }
+    }
+
+    private static string GetPackageName(string file) => Path.GetFileName(file).Split('_')[0];
+
+    // overlayfs marks a replaced directory with an extended attribute.
+    private static Task<string> RunTar(string folder, params string[] words) =>
+        Command.Run(["tar", "-C", folder, "--numeric-owner", "--xattrs", "--xattrs-include=*", .. words]);
+}
