@@ -191,7 +191,7 @@ read_growth() {
 # For recall_download. Also an empty plan must be the same on the copy.
 note_download() {
     cat /etc/machine-id >"$downloads/machine-id" 2>/dev/null
-    cp "$work/complaints" "$downloads/complaints" 2>"$errors" || fail_to_store_download
+    cp "$work/complaints" "$work/needs-password" "$downloads/" 2>"$errors" || fail_to_store_download
 }
 
 # find_missing_downloads OPTION...: writes missing, with address, file and size of each package that apt would have to download.

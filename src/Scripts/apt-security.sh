@@ -332,8 +332,9 @@ find_held() {
     [ ! -s "$work/hidden" ] || report_hidden_fixes
     [ ! -s "$work/untested" ] || warn "These security updates wait, as an earlier ring has not tested them: $(some_of "$work/untested")."
     for list in open left-open; do
-        [ -s "$work/$list" ] || continue
-        warn "These security updates cannot be installed: $(some_of "$work/$list").\
+        beyond "$work/left-to-person" "$work/$list" >"$work/unexplained"
+        [ -s "$work/unexplained" ] || continue
+        warn "These security updates cannot be installed: $(some_of "$work/unexplained").\
  \"apt-get -s install NAME\" on the machine shows what is in the way."
     done
 }

@@ -32,6 +32,7 @@ main() {
         need_security_archive
         keep_to_security
     fi
+    leave_updates_that_need_password
     mark_plan
     [ -z "$only" ] || refuse_beyond "$work/named-and-needed" 'apt cannot install the named packages alone.'
     warn_of_idle_names

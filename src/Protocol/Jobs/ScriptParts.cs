@@ -30,7 +30,8 @@ public static class ScriptParts
         "apt-update.sh" =>
         [
             "common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh",
-            "apt-commands.sh", "apt-sources.sh", "apt-install.sh", "apt-security.sh", "apt-removals.sh", "apt-list.sh", name,
+            "apt-commands.sh", "apt-sources.sh", "apt-install.sh", "apt-security.sh", "apt-removals.sh", "apt-passwords.sh",
+            "apt-list.sh", name,
         ],
         "release-update.sh" =>
         [

@@ -268,8 +268,8 @@ public sealed class RealGuestAgentTests(GuestAgentVm vm) : IClassFixture<GuestAg
     {
         string[] parts =
         [
-            "common", "services", "package-list", "downloads",
-            "apt-commands", "apt-sources", "apt-install", "apt-security", "apt-removals", "apt-list", "apt-update",
+            "common", "services", "service-kinds", "package-list", "downloads",
+            "apt-commands", "apt-sources", "apt-install", "apt-security", "apt-removals", "apt-passwords", "apt-list", "apt-update",
         ];
         return string.Concat(parts.Select(part => File.ReadAllText($"{AppContext.BaseDirectory}Scripts/{part}.sh")));
     }
