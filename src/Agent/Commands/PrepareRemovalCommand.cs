@@ -5,6 +5,7 @@ using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Rehearsals;
 using NannyOrleans.Agent.Session;
 using NannyOrleans.Agent.Snapshots;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Commands;
@@ -70,6 +71,7 @@ internal static class PrepareRemovalCommand
                 await orphans.RemoveOrNameSnapshots(mayRemove: !force);
                 await orphans.NameBackups();
                 await NameCopies(terminal, node);
+                NameRebalancePauses(terminal, node);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
@@ -107,6 +109,15 @@ internal static class PrepareRemovalCommand
         {
             terminal.Output.WriteLine($"A rehearsal has paused HA for guest {pause.Guest.Vmid}. Check its lock, and end the pause:");
             terminal.Output.WriteLine($"  {pause.Cure}");
+        }
+    }
+
+    private static void NameRebalancePauses(Terminal terminal, PveNode node)
+    {
+        foreach (var pause in RebalancePause.ListAll(node))
+        {
+            terminal.Output.WriteLine($"An update has turned off HA's auto-rebalance for guest {pause.Guest.Vmid}. Turn it on again:");
+            terminal.Output.WriteLine($"  ha-manager set {pause.Guest.Vmid} --auto-rebalance 1");
         }
     }
 

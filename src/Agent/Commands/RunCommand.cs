@@ -164,8 +164,10 @@ internal static partial class RunCommand
 
         // Whoever is asked by the server has a connection to it.
         var doctor = new Doctor(host, node, terminal.Reads, clock, _ => Task.FromResult<string?>(null)) { WatchesOnly = config.WatchOnly };
+        var rebalancing = pve is null || config.WatchOnly ? null : new RebalancePauses(pve, loggers.CreateLogger<RebalancePauses>());
         var jobs = new JobRuntime(journal, patches, clock, loggers.CreateLogger<JobRuntime>())
         {
+            AroundJob = (job, run) => rebalancing?.Around(job, run) ?? run(),
             WatchesOnly = config.WatchOnly,
             Memory = new RollbackMemory(host),
             Vms = vms,
@@ -219,6 +221,7 @@ internal static partial class RunCommand
             swept is null ? Task.CompletedTask : new CopySweep(swept, journal, jobs, logger).Run(config.GuestDiscoveryInterval),
             watch.Run(stopping), session.Run(stopping), Prune(journal, clock, logger, stopping),
             new ClockWatch(clock, logger).Run(stopping),
+            rebalancing?.Run(jobs, config.GuestDiscoveryInterval) ?? Task.CompletedTask,
             swept is null ? Task.CompletedTask : new SnapshotSweep(swept, jobs, logger).Run(config.GuestDiscoveryInterval));
         await jobs.Stopped();
         Log.Ended(logger);

@@ -57,6 +57,9 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     /// <summary>Says which node has a guest; null when none has.</summary>
     public Func<Vmid, CancellationToken, Task<NodeName?>>? Places { get; init; }
 
+    /// <summary>Gets each job with the function that runs it, to prepare for the job and to clean up before its end is reported.</summary>
+    public Func<Job, Func<Task>, Task> AroundJob { get; init; } = (_, run) => run();
+
     /// <summary>What should be reported, in order. Items are cheap: output is read when a report is made.</summary>
     public ChannelReader<ReportDue> Due => due.Reader;
 
@@ -423,9 +426,14 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
             return;
         }
 
+        await AroundJob(admitted, () => RunUnlessTooLate(entry, admitted, cancelled));
+    }
+
+    private async Task RunUnlessTooLate(JournalEntry entry, Job job, CancellationToken cancelled)
+    {
         try
         {
-            await Handled(entry, admitted, cancelled);
+            await Handled(entry, job, cancelled);
         }
         catch (TooLateException e)
         {

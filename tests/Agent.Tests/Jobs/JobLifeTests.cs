@@ -55,6 +55,21 @@ public sealed class JobLifeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_installation_pauses_HAs_balancer_for_its_guest()
+    {
+        host.Write("etc/pve/datacenter.cfg", "crs: ha=dynamic,ha-auto-rebalance=1\n");
+        host.Write("etc/pve/ha/resources.cfg", "ct: 100\n");
+        host.Command("ha-manager", """echo "$*" >>$root/ha.calls; echo ' auto-rebalance 0' >>$root/etc/pve/ha/resources.cfg""");
+        await using var agent = await Connected();
+
+        await server.Send(RunningAgent.Job(server.Script("apt-update.sh", Marker)));
+
+        Assert.Equal(JobOutcome.Succeeded, (await server.NextEnd("the end")).Outcome);
+        await Eventually.Until(() => host.Read("ha.calls").Contains("--delete", StringComparison.Ordinal), "the end of the pause");
+        Assert.Equal("set ct:100 --auto-rebalance 0\nset ct:100 --delete auto-rebalance\n", host.Read("ha.calls"));
+    }
+
+    [Fact]
     public async Task The_log_names_a_job_by_its_id_and_its_campaign()
     {
         await using var agent = await Connected();
