@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using NannyOrleans.Agent.HealthChecks;
 
 namespace NannyOrleans.Agent.Connection;
 

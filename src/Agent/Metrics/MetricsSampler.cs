@@ -1,4 +1,3 @@
-using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;

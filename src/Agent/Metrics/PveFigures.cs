@@ -1,5 +1,4 @@
 using System.Text.Json;
-using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;

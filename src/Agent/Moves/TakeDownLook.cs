@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using NannyOrleans.Agent.Configuration;
-using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Inventories;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
