@@ -1,177 +1,206 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using NannyOrleans.Domain;
-using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Metrics;
 using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Advisories;
-using NannyOrleans.Grains.Clusters;
-using NannyOrleans.Grains.FeatureLevels;
-using NannyOrleans.Grains.Guests;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Telemetry;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Metrics;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Grains.Nodes;
 
+/// <summary>Routes a node's calls to its parts, which live as long as the activation and run in its turns.</summary>
 [GrainType("node")]
-internal sealed partial class NodeGrain(
-    [PersistentState("node")] IPersistentState<NodeState> stored,
-    [PersistentState("inventory")] IPersistentState<NodeInventory> reported,
-    IMetricsHistory history,
-    IAuditLog audit,
-    IPackageLists lists,
-    PatchSettings settings,
-    IOptions<NodeOptions> options,
-    Instruments instruments,
-    TimeProvider clock,
-    ILogger<NodeGrain> logger) : Grain, INodeGrain
+internal sealed class NodeGrain : Grain, INodeGrain
 {
-    private Session? session;
+    private readonly TimeProvider clock;
+    private readonly NodeStore store;
+    private readonly InventoryStore inventory;
+    private readonly NodeSamples samples;
+    private readonly AgentConnection connection;
+    private readonly NodeLedgers ledgers;
+    private readonly HoldReleases releases;
+    private readonly RollbackGate rollbackGate;
+    private readonly JobResultRecorder results;
+    private readonly RollbackRecovery rollbackRecovery;
+    private readonly AbandonedJobs abandoned;
+    private readonly JobForwarder forwarder;
+    private readonly JobDispatcher dispatcher;
+    private readonly JobQueue queue;
+    private readonly JobReportHandler reports;
+    private readonly AgentLifecycle lifecycle;
 
-    private NodeKey Key => field ??= NodeKey.Parse(this.GetPrimaryKeyString());
-
-    private NodeSamples Recent => field ??= new(Key, history);
-
-    public async Task Enrol(Enrolment enrolment)
+    public NodeGrain(
+        [PersistentState("node")] IPersistentState<NodeState> storedNode,
+        [PersistentState("inventory")] IPersistentState<NodeInventory> storedInventory,
+        IMetricsHistory history,
+        IAuditLog audit,
+        IPackageLists lists,
+        PatchSettings settings,
+        IOptions<NodeOptions> options,
+        Instruments instruments,
+        TimeProvider clock,
+        ILogger<NodeGrain> logger)
     {
-        var before = stored.State.Agent;
-        if (before != enrolment.Agent)
-        {
-            // Before it is so: who may speak for a host is never changed without a word.
-            await audit.Add(new(
-                clock.GetUtcNow(), $"agent {enrolment.Agent}", before is null ? "register-agent" : "replace-agent", this.GetPrimaryKeyString(), "done",
-                $"host {enrolment.Hostname}{(before is { } replaced ? $", instead of agent {replaced}" : string.Empty)}")
-            {
-                Cluster = Key.Cluster,
-            });
-        }
+        // Each part uses only those above it. The two exceptions are callbacks: the timer sends jobs, and follow-ups queue them.
+        var key = NodeKey.Parse(this.GetPrimaryKeyString());
+        var grains = GrainFactory;
+        var retry = new DispatchTimer(this, SendDue);
+        this.clock = clock;
+        store = new(key, storedNode, this);
+        inventory = new(key, storedInventory, this, audit, clock, logger);
+        samples = new(key, history);
+        connection = new(store, clock, logger);
+        ledgers = new(key.Cluster, inventory, connection, grains);
 
-        await stored.Replace(NodeMachine.Enrol(stored.State, enrolment), this);
-        if (before != enrolment.Agent)
-        {
-            Log.Enrolled(logger, this.GetPrimaryKeyString(), enrolment.Agent);
-            await Cut("Another agent was registered for this host.");
-        }
+        // Holds
+        var suspects = new SuspectHolds(grains, clock, logger);
+        releases = new(ledgers, grains);
+        rollbackGate = new(store, inventory, grains, clock, logger);
 
-        await CloseOrphans();
+        // Recording results
+        var manifests = new ManifestSharing(ledgers, retry, grains, logger);
+        var vmSteps = new VmUpdateSteps(store, connection, retry, grains, clock);
+        var rebootChecks = new HostRebootChecks(store, inventory, grains, clock);
+        var followUps = new JobFollowUps(inventory, ledgers, connection, suspects, releases, vmSteps, Enqueue, settings, grains, clock);
+        results = new(store, ledgers, suspects, manifests, vmSteps, rebootChecks, followUps, grains, logger);
+        rollbackRecovery = new(store, inventory, suspects, results, grains, clock, logger);
+        abandoned = new(store, connection, results, retry, grains, clock, logger);
+
+        // Sending jobs
+        var scripts = new ScriptCompatibility(connection, settings);
+        var holds = new JobHolds(store, rollbackGate, results, retry, settings, logger);
+        var rules = new JobRuleRefresher(store, inventory, scripts, holds, results, retry, settings, options.Value, grains, logger);
+        var protection = new JobProtection(key, inventory, ledgers, settings, grains);
+        var vmUpdates = new VmUpdateCoordinator(store, inventory, connection, vmSteps, results, retry, grains, clock);
+        forwarder = new(store, results, grains, logger);
+        dispatcher = new(
+            store, connection, abandoned, forwarder, rules, vmUpdates, scripts, holds, protection, manifests, retry, options.Value,
+            instruments, grains, logger);
+
+        // Handling calls
+        queue = new(store, inventory, connection, scripts, holds, rebootChecks, dispatcher, results, options.Value, grains, clock);
+        reports = new(store, new PackageListExtractor(lists, logger), vmUpdates, results, dispatcher, clock);
+        lifecycle = new(store, connection, rollbackGate, abandoned, dispatcher, audit, clock, logger);
     }
 
-    public async Task Revoke()
+    public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        await stored.Replace(NodeMachine.Revoke(stored.State), this);
-        Log.Revoked(logger, this.GetPrimaryKeyString());
-        await Cut("The agent was revoked.");
-        await CloseOrphans();
-    }
-
-    public async Task<Outcome<SessionTicket>> Attach(AgentId agent, IAgentSession observer)
-    {
-        var outcome = NodeMachine.Attach(stored.State, agent);
-        if (outcome.IsRefused)
-        {
-            return outcome.Refusal;
-        }
-
-        // The older connection goes only once the newer one counts: should that not be stored, it is the one that the agent has.
-        await stored.Replace(outcome.Value, this);
-        await Cut("The agent has a newer connection.");
-        session = new(observer, clock.GetUtcNow());
-        awaitsRollbacks = !hasHeardRollbacks;
-        Log.Attached(logger, this.GetPrimaryKeyString(), stored.State.Epoch);
-        await CloseOrphans();
-        await SendDue();
-        await TellCancelled();
-        return new SessionTicket(stored.State.Epoch);
-    }
-
-    public async Task<bool> Renew(SessionTicket ticket, IAgentSession observer)
-    {
-        if (ticket.Epoch > stored.State.Epoch)
-        {
-            // Another activation gave it out: this one's silo was cut off or frozen, and what it has in memory is what is old.
-            session = null;
-            await stored.ReadStateAsync();
-        }
-
-        if (ticket.Epoch != stored.State.Epoch)
-        {
-            return false;
-        }
-
-        // After a restart of the silo the session is not known here, but the epoch says that it is the newest.
-        session ??= new(observer, clock.GetUtcNow());
-        session.RenewedAt = clock.GetUtcNow();
-
-        // A push that got lost on the way is made again: what was sent and never answered counts as not sent.
-        session.Sent.IntersectWith(stored.State.Outbox.Where(entry => entry.LastOutcome is not null).Select(entry => entry.Job.Id));
-        await SendDue();
-        await TellCancelled();
-        return true;
-    }
-
-    public Task Detach(SessionTicket ticket)
-    {
-        if (ticket.Epoch == stored.State.Epoch && session is not null)
-        {
-            session = null;
-            Log.Detached(logger, this.GetPrimaryKeyString(), ticket.Epoch);
-        }
-
+        samples.Flush(); // A crash loses the current five minutes, along with the samples.
         return Task.CompletedTask;
     }
 
-    public async Task<Refusal?> RecordMetrics(AgentId agent, NodeMetrics metrics)
+    public Task Enrol(Enrolment enrolment) => lifecycle.Enrol(enrolment);
+
+    public Task Revoke() => lifecycle.Revoke();
+
+    public async Task Forget()
     {
-        if (NodeMachine.Speaks(stored.State, agent) is { } refusal)
+        await lifecycle.Revoke();
+        await abandoned.EndUnsent(_ => true, $"Host {store.Key.Node} was removed from NannyOrleans before this task started.");
+        await inventory.Clear();
+    }
+
+    public async Task ForgetGuest(Vmid vmid)
+    {
+        await abandoned.EndUnsent(job => job.Target == vmid, $"Guest {vmid} was removed from NannyOrleans before this task started.");
+        await inventory.RemoveGuest(vmid);
+    }
+
+    public Task<Outcome<SessionTicket>> Attach(AgentId agent, IAgentSession session) => lifecycle.Attach(agent, session);
+
+    public Task<bool> Renew(SessionTicket ticket, IAgentSession session) => lifecycle.Renew(ticket, session);
+
+    public Task Detach(SessionTicket ticket)
+    {
+        lifecycle.Detach(ticket);
+        return Task.CompletedTask;
+    }
+
+    public async Task<Outcome<NodeInventory>> RecordInventory(AgentId agent, Inventory inventory)
+    {
+        var refusal = NodeMachine.Speaks(store.State, agent) ?? await this.inventory.Record(agent, inventory);
+        if (refusal is not null)
         {
             return refusal;
         }
 
-        Recent.Add(metrics, clock.GetUtcNow());
-        await Cluster.RecordMetrics(Key.Node, metrics);
+        await rollbackGate.SkipIfUnsupported(inventory);
+        return this.inventory.Latest;
+    }
+
+    public async Task<Refusal?> RecordMetrics(AgentId agent, NodeMetrics metrics)
+    {
+        if (NodeMachine.Speaks(store.State, agent) is { } refusal)
+        {
+            return refusal;
+        }
+
+        samples.Add(metrics, clock.GetUtcNow());
+        await GrainFactory.GetCluster(store.Key.Cluster).RecordMetrics(store.Key.Node, metrics);
         return null;
     }
 
-    public Task<IReadOnlyList<NodeSample>> Samples(DateTimeOffset from, DateTimeOffset to) => Task.FromResult(Recent.Between(from, to));
+    public Task<NodeInventory> Inventory() => Task.FromResult(inventory.Latest);
 
-    public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    public Task<NodeInventory> TakeRollback(OperationRecord rollback) => ledgers.RecordVmRollback(rollback);
+
+    public Task<NodeInventory> DoubtPackages() => ledgers.InvalidatePackageList();
+
+    public Task<IReadOnlyList<NodeSample>> Samples(DateTimeOffset from, DateTimeOffset to) => Task.FromResult(samples.Between(from, to));
+
+    public Task<Refusal?> Discover(Discover ask) => connection.RequestInventory(ask);
+
+    public Task<Outcome<TakenReport>> TakeReport(AgentId agent, JobReport report) => reports.Handle(agent, report);
+
+    public async Task<Refusal?> RecordRollbacks(AgentId agent, RollbackReport report)
     {
-        Recent.Flush(); // what it has of the present five minutes; after a crash they are lost, as the samples are
-        return Task.CompletedTask;
-    }
-
-    public Task<bool> IsAgent(AgentId agent) => Task.FromResult(stored.State.Agent == agent);
-
-    private Session? Online => session is { } open && clock.GetUtcNow() - open.RenewedAt < NodeMachine.SessionLife ? open : null;
-
-    private async Task Cut(string reason)
-    {
-        if (session is { } open)
+        if (NodeMachine.Speaks(store.State, agent) is { } refusal)
         {
-            session = null;
-            await open.Observer.Close(reason);
+            return refusal;
         }
+
+        await rollbackRecovery.RecoverAll(agent, report.Rollbacks);
+        await rollbackGate.RecordReport(report);
+        var installations = store.State.Outbox.Where(RememberedRollbacks.Installs);
+        if (connection.Current is { } session && installations.Any(entry => !session.Sent.Contains(entry.Job.Id)))
+        {
+            await dispatcher.SendDue();
+            await connection.SendCancellations();
+        }
+
+        return null;
     }
 
-    private IClusterGrain Cluster => field ??= GrainFactory.GetGrain<IClusterGrain>(Key.Cluster.Value);
+    public Task<Outcome<OperationRecord>> Enqueue(OutboxEntry entry) => queue.Enqueue(entry);
 
-    private IOperationGrain Operation(JobId id) => GrainFactory.GetGrain<IOperationGrain>(id.Value);
-
-    private IGuestGrain Guest(Vmid vmid) => GrainFactory.GetGrain<IGuestGrain>(new GuestKey(Key.Cluster, vmid).ToString());
-
-    /// <summary>A live session. Lost with the activation; the hub's next renewal brings it back.</summary>
-    private sealed class Session(IAgentSession observer, DateTimeOffset now)
+    public async Task<TakenReport> Accept(OutboxEntry acceptance)
     {
-        public IAgentSession Observer => observer;
-
-        public DateTimeOffset RenewedAt { get; set; } = now;
-
-        /// <summary>The feature level of the API process that the agent is connected to.</summary>
-        public int ApiLevel { get; } = FeatureLevel.OfCaller;
-
-        public HashSet<JobId> Sent { get; } = [];
+        await releases.ReleaseAfterAcceptance(acceptance.Operation);
+        return await results.Record(acceptance, new(acceptance.Job.Id, JobOutcome.Succeeded, null));
     }
+
+    public Task<bool> Moved(JobId job, Refusal? refusal) => forwarder.Complete(job, refusal);
+
+    public Task<Outcome<OperationRecord>> Cancel(JobId id) => queue.Cancel(id);
+
+    public Task EndOverdue() => abandoned.EndOverdue();
+
+    public Task<OutboxEntry?> HeldRestart() => Task.FromResult(HeldRestarts.AtItsTurn(store.State));
+
+    public Task<OutboxEntry?> Unended(JobId job) => Task.FromResult(store.FindJob(job));
+
+    public Task<OperationRecord?> DecideRestart(JobId job, Refusal? refusal) => queue.DecideReboot(job, refusal);
+
+    public Task<bool> IsAgent(AgentId agent) => Task.FromResult(store.State.Agent == agent);
+
+    private Task SendDue() => dispatcher.SendDue();
 }

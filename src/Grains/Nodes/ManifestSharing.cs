@@ -9,13 +9,14 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Grains.Nodes;
 
-// Machines share the manifests that they have read. That only saves requests, so no job fails or waits because it does not work.
-internal sealed partial class NodeGrain
+/// <summary>Shares image manifests between machines. That only saves requests, so a failure here never fails or delays a job.</summary>
+internal sealed partial class ManifestSharing(NodeLedgers ledgers, DispatchTimer retry, IGrainFactory grains, ILogger logger)
 {
-    private IManifestsGrain Manifests => GrainFactory.GetGrain<IManifestsGrain>(0);
+    private IManifestsGrain Manifests => grains.GetGrain<IManifestsGrain>(0);
 
-    // Read when the job is sent: the check before it has ended a moment ago. Null while another check of its images goes first.
-    private async Task<Job?> WithManifests(Job job, OutboxEntry entry)
+    /// <summary>Adds the known manifests just before a job is sent, so that it gets those of a check that has only just ended.</summary>
+    /// <returns>Null while another check of the same images goes first.</returns>
+    public async Task<Job?> AddKnownManifests(Job job, OutboxEntry entry)
     {
         var operation = entry.Operation;
         if (job is not PatchJob patch || !UpdateSourceKind.Of(operation.Source).AsksRegistries || entry.LastOutcome is not null)
@@ -25,12 +26,12 @@ internal sealed partial class NodeGrain
 
         try
         {
-            var updates = operation.Vmid is { } vmid ? (await Guest(vmid).Get()).Updates : Latest.Updates;
+            var updates = await ledgers.Read(operation);
             var takesTurns = operation.Work is WorkKind.Check && !entry.CancelRequested;
             var facts = await Manifests.Begin(new(job.Id, takesTurns, RunningImage.Of(updates.Of(operation.Source))));
             if (facts is null)
             {
-                SendSoon();
+                retry.Schedule();
                 return null;
             }
 
@@ -38,12 +39,12 @@ internal sealed partial class NodeGrain
         }
         catch (Exception failure)
         {
-            LogManifestsNotShared(logger, job.Id, failure.Message);
+            LogNotShared(logger, job.Id, failure.Message);
             return job;
         }
     }
 
-    private async Task ShareManifests(OperationRecord ended, JobReport report)
+    public async Task Publish(OperationRecord ended, JobReport report)
     {
         if (!UpdateSourceKind.Of(ended.Source).AsksRegistries)
         {
@@ -56,10 +57,10 @@ internal sealed partial class NodeGrain
         }
         catch (Exception failure)
         {
-            LogManifestsNotShared(logger, ended.Id, failure.Message);
+            LogNotShared(logger, ended.Id, failure.Message);
         }
     }
 
     [LoggerMessage(1061, LogLevel.Warning, "Job {Job} shares no manifests with other machines: {Reason}", EventName = "ManifestsNotShared")]
-    private static partial void LogManifestsNotShared(ILogger logger, JobId job, string reason);
+    private static partial void LogNotShared(ILogger logger, JobId job, string reason);
 }

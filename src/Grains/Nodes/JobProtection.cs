@@ -1,0 +1,107 @@
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Grains.Nodes;
+
+/// <summary>
+/// Completes a job's protection order just before it is sent. The previous update may have only just ended, and the cluster's copy of the
+/// ledger lags behind.
+/// </summary>
+internal sealed class JobProtection(
+    NodeKey key, InventoryStore inventory, NodeLedgers ledgers, PatchSettings settings, IGrainFactory grains)
+{
+    private const int MaxTasksOfRun = 100;
+
+    public async Task<Job> Complete(OutboxEntry entry)
+    {
+        var job = await AddUpdatesOfSameRun(entry);
+        if (job is RebootGuest || (job is RebootHost && key.Cluster.IsMachine))
+        {
+            return job with { Protection = await CreateRestartOrder(entry.Operation) };
+        }
+
+        if (job.Protection?.Look is { IsAfterRestart: true })
+        {
+            return await AddResultsBeforeReboot(entry);
+        }
+
+        // An older agent would count all health checks, not only those of the restarted services.
+        var restartsServices = job is PatchJob { Protection: null, RestartServices: not null }
+            && Capability.Has(inventory.Latest.Report, Capability.ServiceRestarts);
+        if (restartsServices && await CreateRestartOrder(entry.Operation) is { } restartOrder)
+        {
+            return job with { Protection = ProtectionScopes.OfRestartedServices(restartOrder) };
+        }
+
+        if (job is PatchJob { Protection: { } order, Target: { } vmid } && (await ledgers.ReadGuest(vmid)).Watch is not null)
+        {
+            return job with { Protection = order with { KeepsEarlier = true } };
+        }
+
+        return job;
+    }
+
+    // The agent needs these to reuse the run's backup, and to keep the run's first snapshot when it removes older ones.
+    private async Task<Job> AddUpdatesOfSameRun(OutboxEntry entry)
+    {
+        var job = entry.Job;
+        if (job is not { Target: not null, Protection: { } order } || !order.Policy.Saves())
+        {
+            return job;
+        }
+
+        var update = job switch
+        {
+            PatchJob => entry.Operation,
+            ProtectGuest save => await grains.GetOperation(save.Update).Get(),
+            LookAgain look => await grains.GetOperation(look.Update).Get(),
+            PruneSnapshots prune => await grains.GetOperation(prune.Update).Get(),
+            SettleSnapshots settle => await grains.GetOperation(settle.Update).Get(),
+            _ => null,
+        };
+        if (update is not { Batch: { } batch, Campaign: null })
+        {
+            return job;
+        }
+
+        var query = new OperationQuery(OperationKind.Patch, 0, MaxTasksOfRun) { Mode = PatchMode.Apply, Target = update.Target };
+        var tasks = await grains.GetGrain<IOperationsGrain>(0).List(query);
+        var ofRun = tasks.Operations.Where(task => task.Batch is { } own && (own == batch || SecondTries.BatchAfter(own) == batch));
+        JobId[] updates = [.. ofRun.Select(task => task.Id).Union([update.Id])];
+        return updates.Length > 1 ? job with { Protection = order with { SameBatch = updates } } : job;
+    }
+
+    private async Task<ProtectionOrder?> CreateRestartOrder(OperationRecord restart)
+    {
+        if (!Capability.Has(inventory.Latest.Report, Capability.Aftercare))
+        {
+            return null;
+        }
+
+        var groups = (await settings.For(ExceptionTarget.Of(restart))).Groups;
+        if (await grains.Find(restart.Target, Sight.All) is not [var target])
+        {
+            // Without the target, it is unknown whether commands may run in a VM.
+            return restart.Type is GuestType.Qemu ? null : new(new(), restart.RequestedBy);
+        }
+
+        return ProtectionScopes.OfRestart(restart, target, groups.Protections, await grains.GroupsOf(groups.Rules, target));
+    }
+
+    private async Task<Job> AddResultsBeforeReboot(OutboxEntry after)
+    {
+        var before = await grains.GetOperation(after.Operation.Follows!.Value).Get();
+        return after.Job with { Protection = after.Job.Protection! with { Before = before?.Evidence?.Before } };
+    }
+}

@@ -1,0 +1,89 @@
+using Microsoft.Extensions.Logging;
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Settings;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.Settings;
+using NannyOrleans.Grains.Updates;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Grains.Nodes;
+
+/// <summary>Holds the suspected packages of a bad update. It gathers the history from which <see cref="Suspects"/> chooses them.</summary>
+internal sealed partial class SuspectHolds(IGrainFactory grains, TimeProvider clock, ILogger logger)
+{
+    private const int MaxEarlierFailures = 100;
+
+    /// <summary>Holds the suspects if a job's final report blames its update.</summary>
+    public async Task HoldIfBlamed(OutboxEntry entry, JobReport report)
+    {
+        var mayBlame = report.Evidence is { RolledBack: true } or { Failed: [_, ..] } || report.Code is JobCode.ProjectRolledBack;
+        if (!mayBlame || !report.Outcome.IsFinal())
+        {
+            return;
+        }
+
+        var operation = await grains.GetOperation(report.Id).Get() ?? entry.Operation;
+        var ended = OperationMachine.Report(operation, report, clock.GetUtcNow());
+        if (ended.Evidence is { } evidence && (evidence.BlamesUpdate() || ended.HasUndoneProject()))
+        {
+            await Hold(entry.Hold, ended, evidence.RestoredAs);
+        }
+    }
+
+    /// <summary>Holds the suspects of an update whose machine has failed a later health check.</summary>
+    public async Task HoldAfterLateFailure(JobId updateId, Evidence evidence)
+    {
+        if (!evidence.InDoubt && await grains.GetOperation(updateId).Get() is { } update)
+        {
+            await Hold(prepared: null, Suspects.WithLateFailure(update, evidence.StillFailing), restoredAs: null);
+        }
+    }
+
+    /// <summary>Places the hold for a bad update or a rollback. Idempotent.</summary>
+    /// <param name="prepared">A rollback's hold, which is known in advance. It is ignored for an update.</param>
+    /// <param name="ended">The update or rollback.</param>
+    /// <param name="restoredAs">The new guest that a backup was restored as. It inherits the settings and the hold.</param>
+    public async Task Hold(ExceptionRecord? prepared, OperationRecord ended, Vmid? restoredAs)
+    {
+        var hold = ended.Kind is OperationKind.Patch ? await CreateHold(ended) : prepared;
+        if (restoredAs is { } vmid && ended is { Work: WorkKind.Rollback, Vmid: not null })
+        {
+            var move = SettingsMove.OfRestore(ended, vmid);
+            if (await grains.MoveSettings(move) is { } notMoved)
+            {
+                LogNotHeld(logger, ended.Name, notMoved.Message);
+            }
+
+            // If a VM has its own agent, the hold belongs to that agent, which is the same in the restored copy.
+            if (hold is { Target.Vmid: not null })
+            {
+                hold = hold with { Target = move.Heirs[0].To.Place, AgentId = move.Heirs[0].To.Id };
+            }
+        }
+
+        if (hold is not null && (await grains.GetHolds().Add(hold)).Refusal is { } refusal)
+        {
+            LogNotHeld(logger, ended.Name, refusal.Message);
+        }
+    }
+
+    private async Task<ExceptionRecord?> CreateHold(OperationRecord update)
+    {
+        var pending = await grains.GetGrain<IUpdatesGrain>(0).List(new(0, int.MaxValue) { AgentId = update.Target });
+        var earlier = await grains.GetGrain<IOperationsGrain>(0).List(new(OperationKind.Patch, 0, MaxEarlierFailures)
+        {
+            Target = update.Target,
+            Mode = PatchMode.Apply,
+            Statuses = [OperationStatus.Failed],
+        });
+        return RollbackHolds.Of(update, [update], pending.Items, clock.GetUtcNow(), earlier.Operations);
+    }
+
+    [LoggerMessage(2801, LogLevel.Error, "After the rollback of {Guest}, some packages are not held: {Reason}", EventName = "NotHeld")]
+    private static partial void LogNotHeld(ILogger logger, string guest, string reason);
+}
