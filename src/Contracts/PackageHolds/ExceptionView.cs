@@ -26,6 +26,9 @@ public sealed record ExceptionView(
     /// <summary>Of such a hold: why it holds and what ends it, with days in UTC; null for a person's.</summary>
     public string? Summary { get; init; }
 
+    /// <summary>True when its update was rolled back, whatever its reason says.</summary>
+    public bool UpdateRolledBack { get; init; }
+
     /// <summary>What the request that this answers has not done, such as that it changed nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Notice { get; init; }
@@ -38,5 +41,6 @@ public sealed record ExceptionView(
             OfRollback = PackageExceptions.IsOfRollback(one),
             Versions = one.Versions,
             Summary = HoldWords.Of(one),
+            UpdateRolledBack = PackageExceptions.FindCause(one) is HoldCause.RolledBack,
         };
 }

@@ -28,6 +28,13 @@ public sealed record ExceptionRecord
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOfRollback { get; init; }
 
+    /// <summary>
+    /// The cause of a hold that the server placed; null for a person's hold and in older data. Read it with
+    /// <see cref="PackageExceptions.FindCause"/>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public HoldCause? Cause { get; init; }
+
     /// <summary>Why, as a person said; null when nobody did.</summary>
     public string? Reason { get; init; }
 

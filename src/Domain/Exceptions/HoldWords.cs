@@ -7,22 +7,11 @@ namespace NannyOrleans.Domain.Exceptions;
 /// <summary>Says why the server holds packages after a bad update, and what ends that.</summary>
 public static class HoldWords
 {
-    /// <summary>What the reason of a hold says of an update that was undone. Another one has only left its machine worse.</summary>
-    public const string RolledBack = "was rolled back";
-
-    /// <summary>The same in the reason of a hold that an agent has remembered.</summary>
-    public const string RolledItsGuestBack = "rolled its guest back";
-
     /// <summary>Begins the sentence of a reason that says why these packages are held, and not the others.</summary>
     public const string Suspected = "Suspected";
 
     private const string ByCheck = "until a newer version appears";
     private const string ByPerson = "until a person releases it";
-
-    /// <summary>True when the reason of a hold says that its update was undone.</summary>
-    public static bool IsAfterRollback(string? reason) =>
-        reason?.Contains(RolledBack, StringComparison.Ordinal) is true
-        || reason?.Contains(RolledItsGuestBack, StringComparison.Ordinal) is true;
 
     /// <summary>The sentence of a reason that names the suspects; null when it has none.</summary>
     public static string? SuspicionIn(string? reason)
@@ -32,21 +21,20 @@ public static class HoldWords
     }
 
     /// <summary>The words for a hold, with days in UTC; null for a person's hold.</summary>
-    public static string? Of(ExceptionRecord hold) => PackageExceptions.IsOfRollback(hold)
-        ? Of(hold.Reason, hold.Versions, hold.CreatedAt, hold.ExpiresAt, TimeZoneInfo.Utc)
+    public static string? Of(ExceptionRecord hold) => PackageExceptions.FindCause(hold) is { } cause
+        ? Of(cause is HoldCause.RolledBack, hold.Versions, hold.CreatedAt, hold.ExpiresAt, TimeZoneInfo.Utc)
         : null;
 
     /// <summary>Such as <c>Held after the rollback of 29 Dec, until a newer version appears</c>.</summary>
-    /// <param name="reason">The hold's reason.</param>
+    /// <param name="isRolledBack">True if the update was rolled back.</param>
     /// <param name="versions">The versions that it holds; null for all.</param>
     /// <param name="since">When it was made.</param>
     /// <param name="end">The end that a person has given it; null for none.</param>
     /// <param name="zone">The zone of the days.</param>
     public static string Of(
-        string? reason, IReadOnlyDictionary<string, string>? versions, DateTimeOffset since, DateTimeOffset? end, TimeZoneInfo zone)
+        bool isRolledBack, IReadOnlyDictionary<string, string>? versions, DateTimeOffset since, DateTimeOffset? end, TimeZoneInfo zone)
     {
-        var isUndone = IsAfterRollback(reason);
-        var cause = isUndone ? $"after the rollback of {Day(since, "d MMM")}" : $"since {Day(since, "d MMM")} after a bad update";
+        var cause = isRolledBack ? $"after the rollback of {Day(since, "d MMM")}" : $"since {Day(since, "d MMM")} after a bad update";
         var latest = end is null ? null : $", at most until {Day(end.Value, "d MMM yyyy")}";
         return $"Held {cause}, {Until(versions)}{latest}";
 

@@ -68,11 +68,36 @@ public static class PackageExceptions
     /// <summary>Whether a rollback has made it. In data format 2 only the versions say so.</summary>
     public static bool IsOfRollback(ExceptionRecord hold) => hold.IsOfRollback || hold.Versions is not null;
 
-    private static ExceptionRecord Apply(ExceptionRecord before, PackageExceptionChange change) => WithNames(before, change.PackageNames) with
+    /// <summary>Finds the cause of a hold that the server placed; null for a person's hold.</summary>
+    public static HoldCause? FindCause(ExceptionRecord hold)
     {
-        Reason = change.Reason is { } reason ? reason.To : before.Reason,
-        ExpiresAt = change.ExpiresAt is { } end ? end.To : before.ExpiresAt,
-    };
+        if (!IsOfRollback(hold))
+        {
+            return null;
+        }
+
+        return hold.Cause ?? ReadReleasedCause(hold.Reason ?? string.Empty);
+    }
+
+    // Releases up to 05759771 recorded the cause only in the reason, in these words.
+    private static HoldCause ReadReleasedCause(string reason)
+    {
+        var isRolledBack = reason.Contains("was rolled back", StringComparison.Ordinal)
+            || reason.Contains("rolled its guest back", StringComparison.Ordinal);
+        return isRolledBack ? HoldCause.RolledBack : HoldCause.StillInstalled;
+    }
+
+    private static ExceptionRecord Apply(ExceptionRecord before, PackageExceptionChange change)
+    {
+        var hold = WithNames(before, change.PackageNames);
+        if (change.Reason is { } reason && reason.To != hold.Reason)
+        {
+            // An older hold has its cause only in the reason, so the cause is stored before that text is lost.
+            hold = hold with { Cause = FindCause(hold), Reason = reason.To };
+        }
+
+        return change.ExpiresAt is { } end ? hold with { ExpiresAt = end.To } : hold;
+    }
 
     private static ExceptionRecord WithNames(ExceptionRecord before, IReadOnlyList<string>? names)
     {
@@ -88,7 +113,7 @@ public static class PackageExceptions
             return before with { PackageNames = names, Versions = before.Versions?.IntersectBy(names, held => held.Key).ToDictionary() };
         }
 
-        return before with { PackageNames = names, Versions = null, IsOfRollback = false };
+        return before with { PackageNames = names, Versions = null, IsOfRollback = false, Cause = null };
     }
 
     private static Outcome<IReadOnlyList<ExceptionRecord>> Bounded(IReadOnlyList<ExceptionRecord> next)

@@ -63,7 +63,8 @@ public static class RememberedRollbacks
             AgentId = inside.Id,
             PackageNames = ["*"],
             IsOfRollback = true,
-            Reason = $"Update {update} {HoldWords.RolledBack}. Its packages are not known, since the server was restored from a backup",
+            Cause = HoldCause.RolledBack,
+            Reason = $"Update {update} was rolled back. Its packages are not known, since the server was restored from a backup",
             CreatedBy = rollback.Operation.RequestedBy,
             CreatedAt = rollback.Operation.CreatedAt,
         };
@@ -105,7 +106,7 @@ public static class RememberedRollbacks
             return null;
         }
 
-        var what = rollback.StayedWorse ? "left its guest worse" : HoldWords.RolledItsGuestBack;
+        var what = rollback.StayedWorse ? "left its guest worse" : "rolled its guest back";
         var hold = new ExceptionRecord
         {
             Id = undone.Hold,
@@ -114,6 +115,7 @@ public static class RememberedRollbacks
             PackageNames = undone.Versions?.Keys.ToArray() ?? ["*"],
             Versions = undone.Versions,
             IsOfRollback = true,
+            Cause = rollback.StayedWorse ? HoldCause.StillInstalled : HoldCause.RolledBack,
             Reason = $"Task {rollback.Job} {what}. The server had lost it, and the agent of {operation.Node} remembered it",
             CreatedBy = operation.RequestedBy,
             CreatedAt = operation.CreatedAt,

@@ -62,7 +62,8 @@ public static class RollbackHolds
         // A machine that has stayed worse has the held versions all along. Somebody may still roll it back in Proxmox VE.
         ExceptionRecord WithoutInstalled(ExceptionRecord hold)
         {
-            if (hold.Versions is not { } versions || !older.Contains(hold.Id.Value) || !HoldWords.IsAfterRollback(hold.Reason))
+            var isRolledBack = PackageExceptions.FindCause(hold) is HoldCause.RolledBack;
+            if (hold.Versions is not { } versions || !older.Contains(hold.Id.Value) || !isRolledBack)
             {
                 return hold;
             }
@@ -126,7 +127,7 @@ public static class RollbackHolds
             return null;
         }
 
-        var reason = isUndone ? $"Update {undone[^1].Id} {HoldWords.RolledBack}" : $"Update {undone[^1].Id} has made the machine worse";
+        var reason = isUndone ? $"Update {undone[^1].Id} was rolled back" : $"Update {undone[^1].Id} has made the machine worse";
         if (undone.Any(update => UpdateSourceKind.Of(update.Source).NeedsCommands))
         {
             reason += $". {OfApplications}";
@@ -143,6 +144,7 @@ public static class RollbackHolds
             AgentId = undone[0].Target,
             PackageNames = ["*"],
             IsOfRollback = true,
+            Cause = isUndone ? HoldCause.RolledBack : HoldCause.StillInstalled,
             Reason = reason,
             CreatedBy = by.RequestedBy,
             CreatedAt = now,

@@ -10,9 +10,10 @@ public sealed class HoldStateDrawnTests
     public async Task The_hold_of_a_rollback_is_not_shown_as_the_lasting_hold_of_a_person()
     {
         var day = new DateTimeOffset(2026, 12, 29, 12, 0, 0, TimeSpan.Zero);
-        var hold = new ExceptionView("1", "lxc-100", ["nginx"], "Update 1 was rolled back", null, false, "admin", day)
+        var hold = new ExceptionView("1", "lxc-100", ["nginx"], "Waiting for the vendor", null, false, "admin", day)
         {
             OfRollback = true,
+            UpdateRolledBack = true,
             Versions = new Dictionary<string, string> { ["nginx"] = "2" },
         };
         await using var pages = DrawnPages.With(new SaidClient(_ => new(404, [])));

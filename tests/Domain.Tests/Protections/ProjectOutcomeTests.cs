@@ -48,7 +48,7 @@ public sealed class ProjectOutcomeTests
         var ledger = UpdateLedger.Take(new(null, null), update);
 
         Assert.Equal([new(Db, "3")], hold.Versions!);
-        Assert.True(HoldWords.IsAfterRollback(hold.Reason));
+        Assert.Equal(HoldCause.RolledBack, hold.Cause);
         Assert.Equal(JobCode.ProjectRolledBack, UpdateLedger.OpenFailure(ledger)!.Failure.Code);
         Assert.Null(ledger.Watch);
         Assert.Equal("3", Assert.Single(RingRejection.Of(update, Assert.Single(RingRejection.In(ledger)), "debian")).Version.Version);

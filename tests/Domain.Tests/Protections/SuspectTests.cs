@@ -189,6 +189,51 @@ public sealed class SuspectTests
     }
 
     [Theory]
+    [InlineData(true, "Waiting for the vendor")]
+    [InlineData(true, null)]
+    [InlineData(false, "Nothing was rolled back")]
+    public void Editing_the_reason_of_a_hold_does_not_change_its_behaviour(bool isRolledBack, string? reason)
+    {
+        var update = Undone(BadGateway, Nginx, Php);
+        var hold = HoldOf(update with { Evidence = update.Evidence! with { RolledBack = isRolledBack } });
+
+        var edited = EditReason(hold, reason);
+
+        Assert.Equal(reason, edited.Reason);
+        Assert.Equal(isRolledBack, IsReleasedByInstalling(edited));
+        Assert.Equal(HoldWords.Of(hold), HoldWords.Of(edited));
+    }
+
+    [Theory]
+    [InlineData("Update 1 was rolled back", false, true)] // 990dc8d stored only the versions
+    [InlineData("Update 1 was rolled back. Suspected is nginx", true, true)]
+    [InlineData("Update 1 has made the machine worse", true, false)]
+    [InlineData("Task 1 rolled its guest back. The server had lost it, and the agent of pve1 remembered it", true, true)]
+    [InlineData("Task 1 left its guest worse. The server had lost it, and the agent of pve1 remembered it", true, false)]
+    [InlineData("Edited before the upgrade", true, false)]
+    public void A_released_version_s_hold_keeps_its_behaviour_when_its_reason_is_edited(string reason, bool isMarked, bool isReleased)
+    {
+        var current = HoldOf(Undone(BadGateway, Nginx, Php));
+        var stored = new ExceptionRecord
+        {
+            Id = current.Id,
+            Target = current.Target,
+            AgentId = current.AgentId,
+            PackageNames = current.PackageNames,
+            Versions = current.Versions,
+            IsOfRollback = isMarked,
+            Reason = reason,
+            CreatedBy = current.CreatedBy,
+            CreatedAt = current.CreatedAt,
+        };
+        var editedOnce = EditReason(stored, "Waiting for the vendor");
+        var editedTwice = EditReason(editedOnce, "I think it was rolled back");
+
+        Assert.All([stored, editedOnce, editedTwice], hold => Assert.Equal(isReleased, IsReleasedByInstalling(hold)));
+        Assert.All([editedOnce, editedTwice], hold => Assert.Equal(HoldWords.Of(stored), HoldWords.Of(hold)));
+    }
+
+    [Theory]
     [InlineData("well", "libc6 libc-bin libssl3t64 openssl")]
     [InlineData("unwell", "none")]
     [InlineData("planned", "none")]
@@ -256,6 +301,15 @@ public sealed class SuspectTests
 
     private static ExceptionRecord HoldOf(OperationRecord update, params OperationRecord[] earlier) =>
         RollbackHolds.Of(update, [update], [], Noon, earlier)!;
+
+    private static ExceptionRecord EditReason(ExceptionRecord hold, string? reason) =>
+        PackageExceptions.Change([hold], hold.Id, new(PackageNames: null, new(reason), ExpiresAt: null), Noon).Value!.Single();
+
+    private bool IsReleasedByInstalling(ExceptionRecord hold)
+    {
+        var check = Undone(BadGateway, Nginx, Php) with { Exceptions = [new(hold.Id.Value, hold.PackageNames, null)] };
+        return RollbackHolds.ReleaseInstalled([hold], check, (_, _) => true) is [];
+    }
 
     private static string Held(OperationRecord update) => string.Join(' ', HoldOf(update).PackageNames);
 

@@ -197,6 +197,18 @@ internal static partial class Stored
                     Id = ExceptionId.Parse("01M83HW1FS84TGPXTCYJ45S8GB"), Target = new(Cluster, null, Node),
                     AgentId = Agent.Value, PackageNames = ["mc"], CreatedBy = "admin", CreatedAt = Noon,
                 },
+                new()
+                {
+                    Id = ExceptionId.Parse("01M83HW1FS84TGPXTCYJ45S8GC"),
+                    Target = new(Cluster, new(100), null),
+                    AgentId = "c0123456789abcdef-lxc-100",
+                    PackageNames = ["*"],
+                    IsOfRollback = true,
+                    Cause = HoldCause.RolledBack,
+                    Reason = "Waiting for the vendor.",
+                    CreatedBy = "admin",
+                    CreatedAt = Noon,
+                },
             ],
         },
     };
