@@ -4,12 +4,12 @@
 # The projects in the order in which they start, two at a time. The longest is first. Those with several silos come when it has ended:
 # under its load, silos that are starting could vote each other dead. Short ones are last, so that both rows end together.
 # Demo is no folder of tests: see test_demo.
-queue=(EndToEnd Architecture Protocol Domain Scenarios Grains Dashboard Scripts Api Silo Demo Agent Deploy Chaos Lab)
+queue=(EndToEnd Architecture Protocol Health Domain Scenarios Grains Dashboard Scripts Api Silo Demo Agent Deploy Chaos Lab)
 # Those that start none of our programs. They begin while the programs are still being published.
 # Grains waits much, so it runs while the compilers keep both cores busy.
-early_projects=(Architecture Protocol Grains Domain Scenarios)
+early_projects=(Architecture Protocol Health Grains Domain Scenarios)
 # Those that have quick tests, in the order of --quick, and the one that has long tests alone.
-quick_projects=(Scenarios Grains Agent Silo Domain Api Protocol Architecture Lab)
+quick_projects=(Scenarios Grains Agent Silo Domain Api Protocol Health Architecture Lab)
 long_project=Chaos
 # A long run repeats the script tests with each awk: see run_tests.
 awk_runs=(Scripts-gawk Scripts-mawk Scripts-busybox)

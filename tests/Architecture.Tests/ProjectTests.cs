@@ -8,12 +8,13 @@ public sealed class ProjectTests
     {
         ["Protocol"] = [],
         ["Readers"] = [],
-        ["Domain"] = ["Protocol", "Readers"],
+        ["Health"] = ["Protocol", "Readers"],
+        ["Domain"] = ["Health", "Protocol", "Readers"],
         ["Grains"] = ["Domain"],
         ["Silo"] = ["Grains"],
         ["Contracts"] = ["Domain"],
         ["Api"] = ["Contracts", "Silo"],
-        ["Agent"] = ["Protocol", "Readers"],
+        ["Agent"] = ["Health", "Protocol", "Readers"],
         ["Ctl"] = ["Contracts"], // it reaches the server through the REST API alone, as anybody's program does
         ["Lab"] = [],
     };
@@ -68,7 +69,7 @@ public sealed class ProjectTests
     [Fact]
     public void Decisions_cannot_see_Orleans_nor_a_web_server()
     {
-        foreach (var project in ProjectFile.In("src").Where(p => p.Name is "Contracts" or "Domain" or "Protocol"))
+        foreach (var project in ProjectFile.In("src").Where(p => p.Name is "Contracts" or "Domain" or "Health" or "Protocol"))
         {
             Assert.DoesNotContain(project.Packages, package =>
                 package.Contains("Orleans", StringComparison.OrdinalIgnoreCase)

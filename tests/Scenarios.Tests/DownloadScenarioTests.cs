@@ -74,7 +74,7 @@ public sealed class DownloadScenarioTests : IAsyncLifetime
     public async Task A_fix_that_appears_shortly_before_a_window_is_released_by_its_download_or_plan(bool needsApproval)
     {
         await fleet.AddCluster(1, Guest("shop"));
-        fleet.Probes = (_, _) => new() { Failed = [new("tcp port 80", ProbeResult.Gone)], RolledBack = true };
+        fleet.Probes = (_, _) => new() { Failed = [new("tcp port 80", "gone")], RolledBack = true };
         await fleet.End(await fleet.Install("shop"));
         var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
         Assert.Single(await holds.All());

@@ -40,7 +40,7 @@ public sealed class OutcomeTests : IAsyncLifetime
     """;
 
     private const string Shop = "unit shop.service";
-    private static readonly ProbeResult[] Before = [new(ProbeResult.Guest), new(Shop)];
+    private static readonly ProbeResult[] Before = [new("guest"), new(Shop)];
     private static readonly ProbeResult[] Dead = [new(Shop, "failed: exit-code")];
 
     private readonly TaskCompletionSource<bool> cacheMayEnd = new();

@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -15,7 +16,7 @@ public sealed class RestartedGuestTests : IAsyncLifetime
 {
     private const string Apache = "unit apache2.service";
 
-    private static readonly ProbeResult[] Before = [new(ProbeResult.Guest), new(Apache)];
+    private static readonly ProbeResult[] Before = [new("guest"), new(Apache)];
     private static readonly ProbeResult[] Waiting = [new(Apache, "it waits for a password or passphrase")];
 
     private readonly List<string> trace = [];
@@ -116,7 +117,7 @@ public sealed class RestartedGuestTests : IAsyncLifetime
         {
             Outcome = JobOutcome.Failed,
             Code = JobCode.WorseAfterRestart,
-            Detail = $"Worse: {ProbeResult.Summary(Waiting)}.",
+            Detail = $"Worse: {CheckText.Summarize(Waiting)}.",
             Evidence = evidence with { StillFailing = Waiting },
         };
     }

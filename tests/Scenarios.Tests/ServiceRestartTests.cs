@@ -95,7 +95,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
     [Fact]
     public async Task A_service_that_is_down_after_an_update_without_a_protection_is_in_sight_until_it_is_back()
     {
-        ProbeResult[] down = [new(ProbeResult.StartOf("shop"), "shop did not start again."), .. Dead];
+        ProbeResult[] down = [new("start of shop", "shop did not start again."), .. Dead];
         fleet.Watches = true;
         fleet.Publish("libtls");
         fleet.Probes = (_, _) => new() { Before = [], Failed = down, StillFailing = down, InDoubt = true };

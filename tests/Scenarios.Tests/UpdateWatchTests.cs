@@ -18,7 +18,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
 {
     private const string Shop = "unit shop.service";
 
-    private static readonly ProbeResult[] Before = [new(ProbeResult.Guest), new(Shop)];
+    private static readonly ProbeResult[] Before = [new("guest"), new(Shop)];
     private static readonly ProbeResult[] Dead = [new(Shop, "failed: exit-code")];
 
     private InProcessFleet fleet = null!;
@@ -53,7 +53,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         Assert.Equal(["web still-worse"], (await fleet.RunNow(await fleet.Add(fleet.Nightly()))).Ends());
 
         fleet.Publish("libzstd1");
-        afterUpdate = new() { Before = [new(ProbeResult.Guest), .. Dead], Failed = [] };
+        afterUpdate = new() { Before = [new("guest"), .. Dead], Failed = [] };
         Assert.Null((await fleet.End(await fleet.Install("web"))).Failure);
         Assert.True(fleet.Done.Last(work => work.Job is PatchJob).Job.Protection!.KeepsEarlier);
         await fleet.Batch(PatchMode.DryRun);
@@ -88,7 +88,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     public async Task A_guest_that_is_still_wrong_after_its_rollback_is_left_alone_and_keeps_its_hold_when_it_is_accepted()
     {
         failing = Dead;
-        afterUpdate = new() { Before = Before, Failed = [new("tcp port 8080", ProbeResult.Gone)], RolledBack = true, StillFailing = Dead };
+        afterUpdate = new() { Before = Before, Failed = [new("tcp port 8080", "gone")], RolledBack = true, StillFailing = Dead };
         await fleet.End(await fleet.Install("web"));
         var web = await fleet.Until(() => fleet.Machine("web"), found => FollowUpProbes.WatchOf(found) is { IsWorse: true }, "the mark");
         Assert.Equal(["web still-worse"], (await fleet.RunNow(await fleet.Add(fleet.Nightly()))).Ends());
@@ -114,7 +114,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     [Fact]
     public async Task The_alert_of_an_undone_update_says_that_packages_are_held_until_they_are_released()
     {
-        afterUpdate = new() { Before = Before, Failed = [new("tcp port 8080", ProbeResult.Gone)], RolledBack = true };
+        afterUpdate = new() { Before = Before, Failed = [new("tcp port 8080", "gone")], RolledBack = true };
         await fleet.End(await fleet.Install("web"));
         var held = await AlertWhen(alert => alert.Text.EndsWith(" held.", StringComparison.Ordinal), "the hold in the alert");
         Assert.Matches(@"web: Update undone: port 8080 stopped answering\. .* 1 package is held\.$", held.Text);

@@ -1,12 +1,11 @@
 using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Proxmox;
-using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Backups;
 
-/// <summary>The part of the <see cref="SnapshotSweep"/> that finds backups to remove, and alerts about backups to end.</summary>
+/// <summary>The part of the <c>SnapshotSweep</c> that finds backups to remove, and alerts about backups to end.</summary>
 internal sealed class BackupSweep(PveNode node)
 {
     // A storage that is switched off, or refuses a removal, is not asked in every round.

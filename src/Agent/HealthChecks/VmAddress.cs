@@ -1,5 +1,6 @@
 using System.Net;
 using NannyOrleans.Agent.Linux;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Protections;
 
@@ -8,13 +9,13 @@ namespace NannyOrleans.Agent.HealthChecks;
 /// <summary>Decides where a host sends the probes of a VM. The VM says its address itself, and may name another machine's.</summary>
 internal static class VmAddress
 {
-    /// <summary>The address of an order, or else that of the first look: a VM that has just started has not said its address yet.</summary>
-    public static string? Of(ProtectionOrder order, IReadOnlyList<ProbeResult>? before) =>
-        order.Address ?? before?.FirstOrDefault(probe => probe.Name is ProbeResult.Guest)?.Run;
+    /// <summary>Returns the address in the order, or else the earlier one, because a VM that has just started hasn't reported it yet.</summary>
+    public static string? Find(ProtectionOrder order, IReadOnlyList<HealthResult>? before) =>
+        order.Address ?? before?.FirstOrDefault(result => result.Id == CheckId.Machine)?.Run;
 
-    /// <summary>A first look with the address at which it was taken.</summary>
-    public static ProbeResult[] Noted(IEnumerable<ProbeResult> probes, IPAddress address) =>
-        [.. probes.Select(probe => probe.Name is ProbeResult.Guest ? probe with { Run = $"{address}" } : probe)];
+    /// <summary>Adds the address to the results before a change.</summary>
+    public static HealthResult[] Note(IEnumerable<HealthResult> results, IPAddress address) =>
+        [.. results.Select(result => result.Id == CheckId.Machine ? result with { Run = $"{address}" } : result)];
 
     /// <summary>False for an address of the host or of another neighbour, and when the host's tables can't be read.</summary>
     public static bool MayBeOfVm(Host host, IPAddress address, IReadOnlyList<GuestNetwork> networks)

@@ -26,7 +26,8 @@ internal static class BuiltInScripts
     public static ScriptReference? Reference(string name) =>
         Content(name) is { } content ? new(name, Convert.ToHexStringLower(SHA256.HashData(content))) : null;
 
-    private static byte[] Read(string part)
+    /// <summary>Reads one file of the scripts.</summary>
+    public static byte[] Read(string part)
     {
         using var stream = typeof(BuiltInScripts).Assembly.GetManifestResourceStream(part)!;
         var content = new byte[stream.Length];

@@ -2,6 +2,7 @@ using System.Text.Json;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;

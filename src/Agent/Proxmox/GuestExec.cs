@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using NannyOrleans.Agent.Linux;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Proxmox;
@@ -11,8 +12,7 @@ namespace NannyOrleans.Agent.Proxmox;
 internal static class GuestExec
 {
     /// <summary>Why nothing runs in a VM that stays frozen.</summary>
-    public static readonly Cause Frozen = new(
-        JobCode.VmFrozen, "the VM's file systems are frozen; if no backup of it runs, thaw them: qm guest cmd VMID fsfreeze-thaw");
+    public static readonly Cause Frozen = new(JobCode.VmFrozen, CheckText.FrozenText);
 
     /// <summary>Why nothing runs where the guest agent's configuration forbids it.</summary>
     public static readonly Cause Forbidden = new(

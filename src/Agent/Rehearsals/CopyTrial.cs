@@ -4,6 +4,8 @@ using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Updates;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -21,10 +23,10 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
     /// <param name="wanted">Ends the probes.</param>
     public async Task<(Cause? Failure, RehearsalReport Report, string? Warning)> Run(CancellationToken wanted)
     {
-        var prober = new Prober(node.Host, copy.Guest, order, node.Clock, wanted) { HasNoNetwork = true };
+        var checker = new HealthChecker(node.Host, copy.Guest, order, node.Clock, wanted) { HasNetwork = false };
         reporter.Begin(RehearsalSteps.Start);
         var original = (await steps.Once("original", () => LookAtOriginal(wanted))).Before!;
-        var before = (await steps.Once("before", () => StartAndLook(prober, original))).Before!;
+        var before = (await steps.Once("before", () => StartAndLook(checker, original))).Before!;
 
         reporter.Begin(RehearsalSteps.Install);
         var run = await Install();
@@ -44,7 +46,7 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
             seconds += (int)(long.Parse(ended, CultureInfo.InvariantCulture) - long.Parse(began, CultureInfo.InvariantCulture));
         }
 
-        var dropped = string.Empty;
+        CheckId[] removed = [];
         if (failed is [] && !UpdateRuns.NeverBegan(end))
         {
             reporter.Begin(RehearsalSteps.Probe);
@@ -55,11 +57,11 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
 
             if (restarts)
             {
-                dropped = await steps.Once("dropped", () => DroppedUnits.Find(copy.Guest, before));
+                removed = HealthChecker.ReadRemovedUnits(await steps.Once("dropped", () => checker.FindRemovedUnits(before)));
             }
 
             var after = await steps.Once("after", async () =>
-                new Evidence { Failed = (await prober.Watch(before, boots: restarts, dropped: dropped)).Failed });
+                new Evidence { Failed = (await checker.CheckAfter(before, isBooting: restarts, removed: removed)).Failed.ToProbes() });
             failed = after.Failed!;
         }
 
@@ -68,7 +70,7 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
             [.. failed.Take(RehearsalVerdict.MostProbes)],
             RehearsalVerdict.NotTried(job, original, before),
             RehearsalPlan.Of(document)?.NewConfigFiles ?? []);
-        string?[] warnings = [RehearsalVerdict.Warning(job, original, before), DroppedUnits.Warning(dropped)];
+        string?[] warnings = [RehearsalVerdict.Warning(job, original, before), RemovedUnits.Warn(removed)];
         var warning = string.Join("; ", warnings.OfType<string>());
         return (RehearsalVerdict.Failure(end, document, failed), report, warning is "" ? null : warning);
     }
@@ -77,23 +79,28 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
     private async Task<Evidence> LookAtOriginal(CancellationToken wanted)
     {
         var policy = new Protection { Probes = order.Policy.Probes, Ignore = order.Policy.Ignore };
-        var prober = new Prober(node.Host, copy.Original, new(policy, order.Owner), node.Clock, wanted);
-        return new() { Before = await LookOrThrow(prober, "the original") };
+        var checker = new HealthChecker(node.Host, copy.Original, new(policy, order.Owner), node.Clock, wanted);
+        return new() { Before = await LookOrThrow(checker, "the original") };
     }
 
-    // A service that starts late would count as not tried, so the copy gets the time to become like its original.
-    private async Task<Evidence> StartAndLook(Prober prober, IReadOnlyList<ProbeResult> original)
+    private async Task<Evidence> StartAndLook(HealthChecker checker, IReadOnlyList<ProbeResult> original)
     {
         await copy.Start();
-        var expected = RehearsalVerdict.Expected(original);
-        await prober.Watch(expected, boots: true, only: expected.Select(probe => probe.Name).ToHashSet());
-        return new() { Before = await LookOrThrow(prober, "the copy") };
+        return await CheckBootedCopy(checker, original);
     }
 
-    private static async Task<IReadOnlyList<ProbeResult>> LookOrThrow(Prober prober, string which)
+    /// <summary>Gives a copy the time to become like its original, because a service that starts late would count as not tried.</summary>
+    internal static async Task<Evidence> CheckBootedCopy(HealthChecker checker, IReadOnlyList<ProbeResult> original)
     {
-        var probes = (await prober.Look()).Probes;
-        if (probes is [{ Problem: { } silent }])
+        var expected = RehearsalVerdict.Expected(original);
+        await checker.CheckAfter(expected, isBooting: true, only: expected.ToChecks().Select(result => result.Id).ToHashSet());
+        return new() { Before = await LookOrThrow(checker, "the copy") };
+    }
+
+    private static async Task<IReadOnlyList<ProbeResult>> LookOrThrow(HealthChecker checker, string which)
+    {
+        var probes = await checker.CheckBefore();
+        if (probes.FindSilence() is { } silent)
         {
             throw new StepException($"{which} cannot be probed: {silent}");
         }
@@ -143,7 +150,7 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
         }
         catch (StepException failure)
         {
-            return new() { Failed = [new(ProbeResult.Guest, PlainText.Of(failure.Message, 600))] };
+            return new() { Failed = [CheckId.Machine.FailWith(PlainText.Of(failure.Message, 600))] };
         }
     }
 

@@ -1,6 +1,7 @@
-using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Updates;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Observations;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 using NannyOrleans.Readers;
@@ -23,7 +24,7 @@ internal static class RehearsalVerdict
     /// </summary>
     public static ProtectionOrder OrderForCopy(ProtectionOrder order)
     {
-        var policy = order.Policy with { Ignore = [.. order.Policy.Ignore ?? [], ProbeScript.Dns, ProbeScript.Route] };
+        var policy = order.Policy with { Ignore = [.. order.Policy.Ignore ?? [], $"{CheckId.NameResolution}", $"{CheckId.DefaultRoute}"] };
         return new(policy, order.Owner);
     }
 
@@ -94,7 +95,7 @@ internal static class RehearsalVerdict
 
         if (failed is not [])
         {
-            return new(JobCode.RehearsalFailed, $"the copy is worse after the update: {ProbeResult.Summary(failed)}");
+            return new(JobCode.RehearsalFailed, $"the copy is worse after the update: {CheckText.Summarize(failed)}");
         }
 
         if (RehearsalPlan.Of(document) is null or { Changes: 0 })
@@ -120,7 +121,7 @@ internal static class RehearsalVerdict
             {
                 yield return new(probe.Name, $"{RehearsalReport.OnlyInOriginal}: {problem}");
             }
-            else if (ofCopy is null && probe.Kind is null)
+            else if (ofCopy is null && (probe.Kind is null || probe.IsManual))
             {
                 yield return new(probe.Name, RehearsalReport.OnlyInOriginal);
             }
@@ -129,9 +130,9 @@ internal static class RehearsalVerdict
 
     // These fail on each copy that waits for a carrier or for DHCP.
     private static bool SetsUpNetwork(ProbeResult probe) =>
-        probe.Name is "unit networking.service"
-        || probe.Name.StartsWith("unit ifup@", StringComparison.Ordinal)
-        || probe.Name.EndsWith("-wait-online.service", StringComparison.Ordinal);
+        probe.ToCheck().Id.Service is { } service && ServiceNames.Match(service, ["networking", "ifup", "*-wait-online"]);
 
-    private static bool IsOfNetwork(ProbeResult probe) => probe.Name is ProbeScript.Dns or ProbeScript.Route;
+    private static bool IsOfNetwork(ProbeResult probe) =>
+        probe.ToCheck().Id.Type is CheckType.NameResolution or CheckType.DefaultRoute or CheckType.Address or CheckType.Route
+            or CheckType.DnsLookup;
 }

@@ -3,6 +3,7 @@ using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Protections;
@@ -48,7 +49,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
         if (kept != copy)
         {
             throw new StepException(
-                $"the restored guest {vmid} fails its probes ({ProbeResult.Summary(tried.StillFailing!)}) and stays stopped; "
+                $"the restored guest {vmid} fails its probes ({CheckText.Summarize(tried.StillFailing!)}) and stays stopped; "
                 + $"guest {old.Vmid} keeps its place. Delete guest {vmid} when you do not need it");
         }
 
@@ -129,7 +130,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
         }
         catch (StepException failure)
         {
-            return [new(ProbeResult.Guest, failure.Message)];
+            return [CheckId.Machine.FailWith(failure.Message)];
         }
     }
 

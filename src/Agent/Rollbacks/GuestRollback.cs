@@ -2,6 +2,7 @@ using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Protections;
 
@@ -56,7 +57,7 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
         {
             // A backup job may reach the guest between its rollback and its start.
             var limit = outcome.RolledBack ? UsualLockWait : TimeSpan.Zero;
-            await PutBack(ProbeResult.Guest, () => Start(limit));
+            await PutBack($"{CheckId.Machine}", () => Start(limit));
         }
 
         if (asked is not "" && (await guest.Placement()).HaAsked is "ignored")

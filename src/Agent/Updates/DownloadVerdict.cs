@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
-using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Journal;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 using static NannyOrleans.Agent.Proxmox.LenientJson;
@@ -30,7 +30,7 @@ internal static class DownloadVerdict
     public static EndBeforeSnapshot? EarlyEnd(PatchJob update, JobEnd end, string document, IReadOnlyList<ProbeResult> before)
     {
         // An installation repairs half-installed packages. A command before may open the way to a repository, or add one.
-        var isBroken = before.Any(probe => probe is { Name: ProbeScript.Packages, Problem: not null });
+        var isBroken = before.HasFailure(CheckType.Packages);
         var mayDiffer = isBroken || update.CommandBefore is not null;
         if (end.Outcome is not JobOutcome.Succeeded)
         {

@@ -3,6 +3,8 @@ using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -13,10 +15,10 @@ namespace NannyOrleans.Agent.Updates;
 internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder order)
 {
     /// <summary>Probes, and settles the snapshots. A guest that can't be judged now ends the job as failed.</summary>
-    public async Task Look(Prober prober, JournalEntry entry)
+    public async Task Look(HealthChecker checker, JournalEntry entry)
     {
-        var outcome = await prober.LookLater();
-        if (await CannotJudge(outcome) is { } cause)
+        var outcome = await checker.CheckLater();
+        if (outcome.Failed is not [] && await GuestInterference.Find(guest, outcome, update.Time) is { } cause)
         {
             entry.Fail(cause);
             return;
@@ -37,7 +39,8 @@ internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder o
     }
 
     /// <summary>What a later look reports.</summary>
-    public static Evidence EvidenceOf(ProbeOutcome outcome) => new() { StillFailing = outcome.Failed, InDoubt = outcome.Doubt is not null };
+    public static Evidence EvidenceOf(HealthOutcome outcome) =>
+        new() { StillFailing = outcome.Failed.ToProbes(), InDoubt = outcome.Doubt is not null };
 
     /// <summary>Keeps the update's snapshot, removes those that a good update needs no more, or else releases the kept ones.</summary>
     public async Task Settle(bool keep, bool prune)
@@ -125,32 +128,5 @@ internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder o
                 await new OwnersBackups(guest).ReportBackupOfBadUpdate((snapshot ?? backup)?.At ?? update.Time, until: null);
             }
         }
-    }
-
-    // A backup, a migration or a person may have stopped the guest or its services.
-    private async Task<Cause?> CannotJudge(ProbeOutcome outcome)
-    {
-        if (outcome.Failed is [])
-        {
-            return null;
-        }
-
-        var conf = (await guest.Placement()).Conf;
-        if (conf is null)
-        {
-            return new(JobCode.NotOnNode, $"guest {guest.Vmid} is not on this host");
-        }
-
-        if (conf.Lock is { } held)
-        {
-            return new(JobCode.Locked, $"the guest is locked ({held})");
-        }
-
-        if (outcome.Failed is [{ Name: ProbeResult.Guest }] && guest.StoppedBy(update.Time) is { } user && await guest.IsStopped())
-        {
-            return new(JobCode.ContainerNotRunning, $"{user} has stopped it");
-        }
-
-        return null;
     }
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;

@@ -1,6 +1,8 @@
 using System.Text.Json;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -38,7 +40,7 @@ internal sealed record ProjectEnd(ProjectPlan Project, JobEnd End, JobReport Ins
             }
 
             // A script that was cut off has left notes in the guest, which the next installation of its project needs.
-            var isSilent = Evidence.Failed?.Any(probe => probe.Name is ProbeResult.Guest) is true;
+            var isSilent = Evidence.Failed.HasFailure(CheckType.Machine);
             return Document is not null && !isSilent && Installation.Outcome is not JobOutcome.Cancelled;
         }
     }
@@ -54,7 +56,7 @@ internal sealed record ProjectEnd(ProjectPlan Project, JobEnd End, JobReport Ins
             }
 
             // A script names the service itself. That may be one of another project, which was left out.
-            var ofScript = Evidence.Verdict() is null ? StageResult.Error(Installation.StandardOutput) : null;
+            var ofScript = Evidence.DescribeFailure() is null ? StageResult.Error(Installation.StandardOutput) : null;
             var text = ofScript ?? $"Project {Project.Name}: {End.Detail ?? "it has failed"}";
             return PlainText.Of(text, 1000).TrimEnd('.') + '.';
         }

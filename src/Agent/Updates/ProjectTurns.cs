@@ -63,7 +63,7 @@ internal sealed class ProjectTurns(ProtectedUpdate whole, JournalEntry entry, Pa
         {
             var progress = whole.Runs.Log.Next(showsDocument: false);
             var runs = whole.Runs.Of(turn, journal, progress);
-            var update = new ProtectedUpdate(job, turn, journal, whole.Guest, SavingOf(job, journal, first), whole.Prober, runs, progress)
+            var update = new ProtectedUpdate(job, turn, journal, whole.Guest, SavingOf(job, journal, first), whole.Checker, runs, progress)
             {
                 Whole = whole,
                 Projects = [project],

@@ -6,6 +6,7 @@ using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Snapshots;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -23,7 +24,7 @@ internal interface IUpdateStep
 /// make the snapshot and roll back.
 /// </summary>
 internal sealed class ProtectedUpdate(
-    PatchJob job, JournalEntry entry, JobSteps journal, PveGuest? guest, GuestSaving? saving, Prober prober, UpdateRuns runs,
+    PatchJob job, JournalEntry entry, JobSteps journal, PveGuest? guest, GuestSaving? saving, HealthChecker checker, UpdateRuns runs,
     JobProgress progress)
 {
     private readonly List<string?> warnings = [];
@@ -41,7 +42,7 @@ internal sealed class ProtectedUpdate(
 
     public GuestSaving? Saving => saving;
 
-    public Prober Prober => prober;
+    public HealthChecker Checker => checker;
 
     public JobProgress Progress => progress;
 
@@ -271,7 +272,7 @@ internal sealed class ProtectedUpdate(
 
     private async Task Conclude(JobEnd end, PatchHandler patches, CancellationToken stopping)
     {
-        if (Evidence.Verdict() is var (code, message))
+        if (Evidence.DescribeFailure() is var (code, message))
         {
             end = end with { Outcome = JobOutcome.Failed, Code = code, Detail = message };
         }

@@ -7,6 +7,7 @@ using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Reboots;
 using NannyOrleans.Agent.Rollbacks;
 using NannyOrleans.Agent.Snapshots;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -22,6 +23,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
     private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(15);
 
     private readonly StorageRoom room = new();
+    private readonly GuestActivity activity = new(clock);
 
     /// <summary>Whether probes may run commands that the server names, which nobody has signed.</summary>
     public bool RunsCommands { get; init; }
@@ -36,7 +38,22 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
     public IJobHandler<RebootHost>? HostReboots { get; init; }
 
     /// <inheritdoc/>
-    public async Task Run(Job job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
+    public Task Run(Job job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
+    {
+        if (job is (PatchJob or RebootGuest or RollBackGuest) && job.Target is { } changed)
+        {
+            return activity.Change(changed, () => Dispatch(job, entry, progress, stopping));
+        }
+
+        return Dispatch(job, entry, progress, stopping);
+    }
+
+    public void Dispose() => room.Dispose();
+
+    private static bool IsRebootOrRunCheck(Job job, ProtectionOrder order) =>
+        job is RebootGuest or RebootHost || order.Look is { IsAroundRestart: true } or { IsAfterRun: true };
+
+    private async Task Dispatch(Job job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
     {
         // An update that has commands alone takes the same steps, without snapshot and probes.
         var order = job.Protection ?? new(new(), string.Empty) { OnlyRestartedServices = true };
@@ -48,9 +65,9 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             return;
         }
 
-        if (job is RebootGuest or RebootHost || order.Look is { IsAroundRestart: true })
+        if (IsRebootOrRunCheck(job, order))
         {
-            await Restart(job, entry, steps, progress, stopping);
+            await RebootOrCheck(job, entry, steps, progress, stopping);
             return;
         }
 
@@ -77,7 +94,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             saving = new GuestSaving(guest, update, order, steps, room);
         }
 
-        var prober = new Prober(host, guest, order, clock, stopping);
+        var checker = CreateChecker(guest, order, stopping);
         if (steps.IsResumed && guest is not null)
         {
             await guest.UntilQuorate();
@@ -100,16 +117,16 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             {
                 // A restart of services changes nothing that a snapshot could bring back.
                 var savingOfPatch = patch.RestartServices is { Alone: true } ? null : saving;
-                await new ProtectedUpdate(patch, entry, steps, guest, savingOfPatch, prober, runs, progress) { Reporter = reporter }
+                await new ProtectedUpdate(patch, entry, steps, guest, savingOfPatch, checker, runs, progress) { Reporter = reporter }
                     .Run(patches, stopping);
             }
             else if (job is Diagnose && order.Look is not null)
             {
-                entry.Finish(JobOutcome.Succeeded, null, evidence: GuestWatch.EvidenceOf(await prober.LookLater()));
+                entry.Finish(JobOutcome.Succeeded, null, evidence: GuestWatch.EvidenceOf(await checker.CheckLater()));
             }
             else if (job is Diagnose)
             {
-                var stillFailing = await prober.Worse(order.Before ?? []);
+                var stillFailing = (await checker.CheckAfter(order.Before ?? [])).Failed.ToProbes();
                 entry.Finish(JobOutcome.Succeeded, null, evidence: new() { StillFailing = stillFailing });
             }
             else if (entry.Started is not null || await Begin(job, guest!, entry, progress))
@@ -124,7 +141,8 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         }
     }
 
-    public void Dispose() => room.Dispose();
+    private HealthChecker CreateChecker(PveGuest? guest, ProtectionOrder order, CancellationToken stopping) =>
+        new(host, guest, order, clock, stopping) { Activity = activity };
 
     private Cause? Refusal(Job job, ProtectionOrder order)
     {
@@ -143,12 +161,17 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             return new(JobCode.UnsupportedJob, "this machine is no Proxmox VE host");
         }
 
+        if (order.Look?.Repair?.Never.All(ServiceRestart.IsPattern) is false)
+        {
+            return Cause.Invalid("a name in never_restart is not the name of a service");
+        }
+
         if (order.Policy.Problem() is var (field, cure))
         {
             return Cause.Invalid($"protection, {field}: {cure}");
         }
 
-        if (RunsCommands || order.FromOutside || job is RebootGuest or RebootHost || order.Look is { IsAroundRestart: true })
+        if (RunsCommands || order.FromOutside || IsRebootOrRunCheck(job, order))
         {
             return null;
         }
@@ -161,27 +184,36 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         return null;
     }
 
-    // No restart is refused for its probes: commands that this host does not take are left out.
-    private Task Restart(Job job, JournalEntry entry, JobSteps steps, JobProgress progress, CancellationToken stopping)
+    // These jobs are never refused because of their health checks, so commands that this host doesn't allow are left out.
+    private async Task RebootOrCheck(Job job, JournalEntry entry, JobSteps steps, JobProgress progress, CancellationToken stopping)
     {
         var order = job.Protection!;
         var allowed = order.Policy.Probes?.Where(probe => RunsCommands || probe.Command is null).ToArray();
         order = order with { Policy = order.Policy with { Probes = allowed } };
         var guest = job.Target is { } vmid ? new PveGuest(node!, vmid) : null;
-        var prober = new Prober(host, guest, order, clock, stopping);
-        if (order.Look is { IsAroundRestart: true })
+        var checker = CreateChecker(guest, order, stopping);
+        var check = new RebootCheck(host, guest, checker, order, entry);
+        if (order.Look is { IsAfterRun: true })
         {
-            return new RestartedGuest(host, guest, prober, order, entry).Run(progress);
+            if (guest is null || entry.Started is not null || await Begin(job, guest, entry, progress))
+            {
+                progress.Running();
+                await new RunCheck(guest, checker, order, entry, steps).Run();
+            }
         }
-
-        var probed = new ProbedRestart(entry, steps, prober, order.Policy) { IsChecked = job.RestartCheck is not null };
-        if (job.RestartCheck is null)
+        else if (order.Look is { IsAroundRestart: true })
         {
-            return probed.Run(step => Reboot(job, step));
+            await check.RunAlone(progress);
         }
-
-        var careful = new CheckedRestart(guest, prober, progress, clock, stopping);
-        return probed.Run(step => careful.Run(job, step, cleared => Reboot(cleared, step)));
+        else if (job.RestartCheck is null)
+        {
+            await check.RunAround(steps, step => Reboot(job, step));
+        }
+        else
+        {
+            var unattended = new UnattendedReboot(guest, checker.Observer, progress, clock, stopping);
+            await check.RunAround(steps, step => unattended.Run(job, step, cleared => Reboot(cleared, step)));
+        }
 
         Task Reboot(Job restart, JournalEntry step) => restart is RebootGuest ofGuest
             ? GuestReboots!.Run(ofGuest, step, progress, stopping)
@@ -240,16 +272,17 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             var wasRunning = ran is "yes";
             if (job is LookAgain look)
             {
-                var prober = new Prober(host, guest, job.Protection!, clock, guest.Node.Stopping);
-                await new GuestWatch(guest, look.Update, job.Protection!).Look(prober, entry);
+                var checker = CreateChecker(guest, job.Protection!, guest.Node.Stopping);
+                await new GuestWatch(guest, look.Update, job.Protection!).Look(checker, entry);
                 return;
             }
 
             if (job is RollBackGuest back)
             {
                 var owed = new OwedCommand(back.Owed, runs);
-                var done = await GoBack(back, guest, steps, owed, wasRunning);
-                string?[] warnings = [owed.Warning(done), await GuestWatch.AfterRollback(guest, back.To, done)];
+                string? ofBoot = null;
+                var done = await GoBack(back, guest, steps, owed, wasRunning, warning => ofBoot = warning);
+                string?[] warnings = [ofBoot, owed.Warning(done), await GuestWatch.AfterRollback(guest, back.To, done)];
                 if (done.RestoredAs is { } restored)
                 {
                     new BackupRetention(guest.Node).StartExpiry(guest.Vmid, except: []);
@@ -314,7 +347,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         }
     }
 
-    private Task<Evidence> GoBack(RollBackGuest job, PveGuest guest, JobSteps steps, OwedCommand owed, bool wasRunning)
+    private Task<Evidence> GoBack(RollBackGuest job, PveGuest guest, JobSteps steps, OwedCommand owed, bool wasRunning, Action<string?> warn)
     {
         if (RestorePoint.UpdateOf(job.To) is null)
         {
@@ -332,8 +365,10 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         async Task<ProbeResult[]> Probe(PveGuest which)
         {
             await owed.Run(which);
-            var prober = new Prober(host, which, job.Protection!, clock, guest.Node.Stopping);
-            return await prober.Worse(job.Protection!.Before ?? [], boots: true);
+            var checker = new HealthChecker(host, which, job.Protection!, clock, guest.Node.Stopping);
+            var outcome = await checker.CheckAfter(job.Protection!.Before ?? [], isBooting: true);
+            warn(outcome.Warning);
+            return outcome.Failed.ToProbes();
         }
     }
 }

@@ -3,6 +3,8 @@ using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Rollbacks;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -107,27 +109,28 @@ internal sealed class ProbeAfterUpgrade : IUpdateStep
 
         if (restart is { WasStopped: true, Problem: { } problem })
         {
-            update.Evidence = update.Evidence with { Failed = [new(ProbeResult.Guest, problem)] };
+            update.Evidence = update.Evidence with { Failed = [CheckId.Machine.FailWith(problem)] };
             return;
         }
 
         update.Show(UpgradeTitles.After);
-        var dropped = await update.Journal.Once("dropped", async () =>
+        var removed = HealthChecker.ReadRemovedUnits(await update.Journal.Once("dropped", async () =>
         {
             await update.StartAfterBoot();
-            return await DroppedUnits.Find(update.Guest!, update.Evidence.Before!);
-        });
-        update.Evidence = await update.Journal.Once("after", () => Probe(update, restart, dropped));
+            return await update.Checker.FindRemovedUnits(update.Evidence.Before!);
+        }));
+        update.Evidence = await update.Journal.Once("after", () => Probe(update, restart, removed));
         if (update.Evidence.Failed is [])
         {
-            update.Warn(DroppedUnits.Warning(dropped));
+            update.Warn(RemovedUnits.Warn(removed));
         }
     }
 
-    private static async Task<Evidence> Probe(ProtectedUpdate update, RestartEnd restart, string dropped)
+    private static async Task<Evidence> Probe(ProtectedUpdate update, RestartEnd restart, CheckId[] removed)
     {
         var hostRestarted = await update.StartAfterBoot();
-        var probed = await update.Prober.Watch(update.Evidence.Before!, boots: restart.WasStopped || hostRestarted, dropped: dropped);
+        var probed = await update.Checker.CheckAfter(update.Evidence.Before!, restart.WasStopped || hostRestarted, removed: removed);
+        update.Warn(probed.Warning);
 
         // A container that is stopped again can't be looked at later.
         if (update.Policy.LookAgainSeconds is 0 || update.IsStartedForIt)
@@ -138,7 +141,7 @@ internal sealed class ProbeAfterUpgrade : IUpdateStep
         // Our own shutdown is a task too, and the times of tasks have whole seconds.
         var stoppedBy = update.Guest!.StoppedBy(restart.EndedAt.AddSeconds(2));
         var evidence = UpdateVerdict.Probed(update.Evidence, PatchEffect.Changed, probed, detail: null, stoppedBy);
-        return UpdateVerdict.WithRestart(evidence, restart.Problem);
+        return await ProbeAfter.WeighProviders(update, UpdateVerdict.WithRestart(evidence, restart.Problem));
     }
 }
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Updates;
@@ -9,7 +9,11 @@ namespace NannyOrleans.Agent.Updates;
 /// <param name="Name">Its name without <c>.service</c>.</param>
 /// <param name="Problem">What the script says of it.</param>
 /// <param name="IsBrokenByUpdate">True when all speaks for the update as the cause.</param>
-internal sealed record ServiceFailure(string Name, string Problem, bool IsBrokenByUpdate);
+internal sealed record ServiceFailure(string Name, string Problem, bool IsBrokenByUpdate)
+{
+    /// <summary>The check that it fails.</summary>
+    public CheckId Start => CheckId.ServiceStart(Name);
+}
 
 /// <summary>The services that do not start after an update.</summary>
 internal static class ServiceFailures
@@ -33,7 +37,7 @@ internal static class ServiceFailures
     }
 
     /// <summary>Names the probes of the units that a script has restarted, or has tried to.</summary>
-    public static HashSet<string> UnitsTried(string output) =>
+    public static HashSet<CheckId> UnitsTried(string output) =>
         [.. Listed(output, "services_restarted").Concat(Listed(output, "services_failed")).Select(UnitOf)];
 
     /// <summary>Lists the services that ran after their restart, fail their probes now, and show nothing against the update.</summary>
@@ -42,8 +46,8 @@ internal static class ServiceFailures
     /// <param name="blamesNone">True when that holds for each service that was restarted.</param>
     public static IEnumerable<ServiceFailure> FoundByProbes(string output, Evidence probed, bool blamesNone)
     {
-        var failed = (probed.Failed ?? []).Select(probe => probe.Name).ToHashSet();
-        var owners = probed.Before!.Where(probe => failed.Contains(probe.Name)).Select(probe => probe.Owner).OfType<string>();
+        var failed = probed.Failed.ToChecks().Select(result => result.Id).ToHashSet();
+        var owners = probed.Before.ToChecks().Where(old => failed.Contains(old.Id)).Select(old => old.Owner).OfType<CheckId>();
         var units = failed.Concat(owners).ToHashSet();
         var cause = blamesNone ? string.Empty : " It ran old code before this update, or its configuration was changed while it ran.";
         return Listed(output, blamesNone ? "services_restarted" : "services_in_doubt")
@@ -58,10 +62,10 @@ internal static class ServiceFailures
     /// <param name="probed">The evidence of the probes.</param>
     /// <param name="restarted">The probes of the units that run well with another process than before.</param>
     /// <param name="policy">The protection.</param>
-    public static bool Counts(ServiceFailure failure, Evidence probed, IReadOnlyList<string> restarted, Protection policy)
+    public static bool Counts(ServiceFailure failure, Evidence probed, IReadOnlyList<CheckId> restarted, Protection policy)
     {
         var unit = UnitOf(failure.Name);
-        if (policy.Ignores(unit) || policy.Ignores(ProbeResult.StartOf(failure.Name)))
+        if (policy.Ignores($"{unit}") || policy.Ignores($"{failure.Start}"))
         {
             return false;
         }
@@ -72,19 +76,10 @@ internal static class ServiceFailures
         }
 
         // It was only slow if it runs by now. Without a unit no later look could tell when it is well again.
-        return !restarted.Contains(unit) && probed.Before!.Any(probe => probe.Name == unit);
+        return !restarted.Contains(unit) && probed.Before.ToChecks().Any(old => old.Id == unit);
     }
 
-    /// <summary>Names the services that did not start after their restart, and not after the rollback either.</summary>
-    public static string[] DownAfterRollback(Evidence evidence)
-    {
-        var stillFailing = (evidence.StillFailing ?? []).Select(probe => probe.Name).ToHashSet();
-        var units = (evidence.Failed ?? []).Select(probe => ProbeResult.UnitOfStart(probe.Name)).OfType<string>();
-        return [.. units.Where(stillFailing.Contains).Select(unit => unit["unit ".Length..^".service".Length])];
-    }
-
-    /// <summary>Names the probe of a service's unit.</summary>
-    public static string UnitOf(string service) => UnitSeen.NameOf($"{service}.service");
+    private static CheckId UnitOf(string service) => CheckId.ServiceStart(service).Subject;
 
     private static string[] Listed(string output, string list)
     {

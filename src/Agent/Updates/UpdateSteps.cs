@@ -1,8 +1,9 @@
 using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Guests;
-using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Rollbacks;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -31,7 +32,7 @@ internal sealed class ProbeBefore(PatchHandler patches) : IUpdateStep
             return;
         }
 
-        var probed = await update.Journal.Once("before", async () => new Evidence { Before = (await update.Prober.Look()).Probes });
+        var probed = await update.Journal.Once("before", async () => new Evidence { Before = await update.Checker.CheckBefore() });
         if (UpdateVerdict.CannotProbe(probed.Before!, isVm: update.Job is PatchVm) is { } cause)
         {
             if (!update.HasNoProtection)
@@ -140,7 +141,7 @@ internal sealed class ProbeAfter : IUpdateStep
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
         var effect = update.Effect;
-        HashSet<string>? only = null;
+        HashSet<CheckId>? only = null;
         if (update.HasNoProtection)
         {
             only = ServiceFailures.UnitsTried(update.Report.StandardOutput);
@@ -158,18 +159,29 @@ internal sealed class ProbeAfter : IUpdateStep
         {
             update.Evidence = await update.Journal.Once("after", async () =>
             {
-                var probed = await update.Prober.Watch(before, boots: await update.StartAfterBoot());
+                var probed = await update.Checker.CheckAfter(before, isBooting: await update.StartAfterBoot());
                 return UpdateVerdict.ProbedAfterCommands(update.Evidence, probed);
             });
         }
     }
 
-    private static async Task<Evidence> Probe(ProtectedUpdate update, PatchEffect effect, IReadOnlySet<string>? only)
+    /// <summary>Prevents the rollback and the hold of an update whose failures a provider may have caused.</summary>
+    public static async Task<Evidence> WeighProviders(ProtectedUpdate update, Evidence evidence)
+    {
+        if (!evidence.BlamesUpdate() || await update.Checker.Providers.FindDoubt(evidence.Failed.ToChecks()) is not { } doubt)
+        {
+            return evidence;
+        }
+
+        return evidence with { NoRollback = doubt, InDoubt = true };
+    }
+
+    private static async Task<Evidence> Probe(ProtectedUpdate update, PatchEffect effect, IReadOnlySet<CheckId>? only)
     {
         var end = update.Installation.End!;
         var before = update.Evidence.Before!;
         var hostRestarted = await update.StartAfterBoot();
-        var probed = await update.Prober.Watch(before, boots: hostRestarted, only);
+        var probed = await update.Checker.CheckAfter(before, isBooting: hostRestarted, only);
         var restarted = probed.Restarted;
 
         // A container that is stopped again can't be looked at later.
@@ -188,7 +200,7 @@ internal sealed class ProbeAfter : IUpdateStep
         var isOfPackages = update.Job is { Source: null, HasStages: false, Applications: null };
         var detail = isOfPackages ? end.Detail : StageResult.Error(document) ?? end.Detail;
         var evidence = UpdateVerdict.Probed(update.Evidence, effect, probed, detail, stoppedBy, isOfPackages);
-        return UpdateVerdict.WithDocument(evidence, effect, document, restarted, update.Job.Protection!);
+        return await WeighProviders(update, UpdateVerdict.WithDocument(evidence, effect, document, restarted, update.Job.Protection!));
     }
 }
 
@@ -202,7 +214,7 @@ internal sealed class Judge : IUpdateStep
         if (sequel is PostUpdateAction.RollBack)
         {
             update.Evidence = update.Evidence.After(await RollBack(update));
-            await update.Warn(() => update.Prober.NeverRestartAgain(ServiceFailures.DownAfterRollback(update.Evidence)));
+            await update.Warn(() => update.Checker.NeverRestartAgain(update.Evidence.ListServicesDownAfterRollback()));
         }
 
         if (sequel is PostUpdateAction.RollBack or PostUpdateAction.Keep && update.Evidence.LeavesWorse())
@@ -270,14 +282,16 @@ internal sealed class Judge : IUpdateStep
         var by = update.Policy.RollbackBy(snapshot, took) + update.TimeOfCommandAfter;
         if (update.Restart is { } restart)
         {
-            by += restart.Took + ProbeWatch.BootTime;
+            by += restart.Took + HealthWatch.BootTime;
         }
 
         update.Show(UpgradeTitles.Rollback);
         var back = await new GuestRollback(update.Guest!, update.Journal).Run(snapshot.Name, by, async () =>
         {
             await CommandAgain(update);
-            return await update.Prober.Worse(update.Evidence.Before!, boots: true);
+            var outcome = await update.Checker.CheckAfter(update.Evidence.Before!, isBooting: true);
+            update.Warn(outcome.Warning);
+            return outcome.Failed.ToProbes();
         });
 
         // A guest whose tags or HA could not be put back is not probed.

@@ -1,4 +1,5 @@
-using NannyOrleans.Agent.HealthChecks;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -26,35 +27,29 @@ internal enum PostUpdateAction
 /// <summary>The decisions of a protected update. Its steps read the world, ask here, and act.</summary>
 internal static class UpdateVerdict
 {
-    /// <summary>Stands among the probes for an application that its own update has left broken. No look has a probe of this name.</summary>
-    public const string Application = ProbeResult.Application;
-
-    /// <summary>Stands among the probes for a release upgrade that did not finish. No look has a probe of this name.</summary>
-    public const string Upgrade = "release upgrade";
-
     /// <summary>Says why a guest is not updated, by its probes before the update; null when it can be.</summary>
     public static Cause? CannotProbe(IReadOnlyList<ProbeResult> before, bool isVm)
     {
-        if (before is not [{ Problem: { } silent }])
+        if (before.FindSilence() is not { } silent)
         {
             return null;
         }
 
         var stopped = isVm ? JobCode.VmNotRunning : JobCode.ContainerNotRunning;
-        var code = silent is Prober.Stopped ? stopped : JobCode.NoProtection;
+        var code = silent.Type is FailureType.Stopped ? stopped : JobCode.NoProtection;
         return new(code, $"the guest cannot be probed: {silent}");
     }
 
     /// <summary>The warning for containers that no probe has seen before the update; null when each engine has answered.</summary>
     public static string? UnprobedContainers(IReadOnlyList<ProbeResult> before)
     {
-        var silent = before.FirstOrDefault(probe => probe is { Name: ProbeScript.Docker or ProbeScript.Podman, Problem: not null });
+        var silent = Array.Find(before.ToChecks(), result => result is { Id.Type: CheckType.Docker or CheckType.Podman, Passed: false });
         if (silent is null)
         {
             return null;
         }
 
-        var engine = silent.Name is ProbeScript.Docker ? "Docker" : "Podman";
+        var engine = silent.Id.Type is CheckType.Docker ? "Docker" : "Podman";
         return $"{engine} did not answer before the update, so the probes do not cover its containers: check them yourself";
     }
 
@@ -67,7 +62,7 @@ internal static class UpdateVerdict
             evidence = new() { Unprotected = "its snapshot was gone or too old when the update could begin" };
         }
 
-        if (before.Any(probe => probe.Name is ProbeScript.Server))
+        if (before.Any(probe => probe.IsOfType(CheckType.Server)))
         {
             evidence = evidence with { NoRollback = "this server runs in it, and a rollback would erase the server's latest data" };
         }
@@ -94,24 +89,25 @@ internal static class UpdateVerdict
     /// <param name="stoppedBy">The user of Proxmox VE who has stopped the guest since the update began; null for none.</param>
     /// <param name="isOfPackages">False for the update of an image or application.</param>
     public static Evidence Probed(
-        Evidence saved, PatchEffect effect, ProbeOutcome probed, string? detail, string? stoppedBy, bool isOfPackages = true)
+        Evidence saved, PatchEffect effect, HealthOutcome probed, string? detail, string? stoppedBy, bool isOfPackages = true)
     {
         // A name server that is away is why such an update failed, and not its doing.
-        ProbeResult[] failed = [.. probed.Failed.Where(probe => effect is not PatchEffect.Tried || probe.Name is not ProbeScript.Dns)];
+        var failed = probed.Failed.Where(result => effect is not PatchEffect.Tried || result.Id != CheckId.NameResolution).ToProbes();
         if (failed is [] && effect is PatchEffect.Broken && !isOfPackages)
         {
-            return saved with { Failed = [new(Application, PlainText.Of(detail ?? "its update did not finish", 600).TrimEnd('.'))] };
+            var reason = PlainText.Of(detail ?? "its update did not finish", 600).TrimEnd('.');
+            return saved with { Failed = [CheckId.Application.FailWith(reason)] };
         }
 
-        var wasBroken = saved.Before!.Any(probe => probe is { Name: ProbeScript.Packages, Problem: not null });
+        var wasBroken = saved.Before.HasFailure(CheckType.Packages);
         if (failed is [] && effect is PatchEffect.Broken && !wasBroken)
         {
-            return saved with { Failed = [new(ProbeScript.Packages, PlainText.Of(detail ?? "broken", 600))] };
+            return saved with { Failed = [CheckId.Packages.FailWith(PlainText.Of(detail ?? "broken", 600))] };
         }
 
         if (failed is [])
         {
-            return saved with { Failed = failed, Watched = probed.Restarted is [] ? null : probed.Restarted };
+            return saved with { Failed = failed, Watched = probed.ListWatched() };
         }
 
         var doubt = probed.Doubt ?? OtherCause(failed, stoppedBy);
@@ -119,8 +115,11 @@ internal static class UpdateVerdict
     }
 
     /// <summary>Adds that a release upgrade ended in the middle. Its guest is worse, whatever its probes would say.</summary>
-    public static Evidence HalfUpgraded(Evidence saved, string? reason) =>
-        saved with { Failed = [new(Upgrade, $"it did not finish: {PlainText.Of(reason ?? "no reason is known", 600).TrimEnd('.')}")] };
+    public static Evidence HalfUpgraded(Evidence saved, string? reason)
+    {
+        var problem = $"it did not finish: {PlainText.Of(reason ?? "no reason is known", 600).TrimEnd('.')}";
+        return saved with { Failed = [CheckId.ReleaseUpgrade.FailWith(problem)] };
+    }
 
     /// <summary>Adds that the guest was not stopped after its upgrade, if so. It is not known then whether it would start.</summary>
     public static Evidence WithRestart(Evidence probed, string? problem)
@@ -131,11 +130,11 @@ internal static class UpdateVerdict
         }
 
         const string Reason = "its probes pass; stop and start it yourself, then accept or roll back";
-        return probed with { Failed = [new(Upgrade, problem)], Watched = null, NoRollback = Reason, InDoubt = true };
+        return probed with { Failed = [CheckId.ReleaseUpgrade.FailWith(problem)], Watched = null, NoRollback = Reason, InDoubt = true };
     }
 
     /// <summary>Adds what is worse after an update that has installed nothing, and whose commands have run.</summary>
-    public static Evidence ProbedAfterCommands(Evidence saved, ProbeOutcome probed)
+    public static Evidence ProbedAfterCommands(Evidence saved, HealthOutcome probed)
     {
         if (probed.Failed is [])
         {
@@ -143,7 +142,7 @@ internal static class UpdateVerdict
         }
 
         const string Reason = "nothing was installed, so check the commands before and after the update";
-        return saved with { Failed = probed.Failed, NoRollback = Reason, InDoubt = true };
+        return saved with { Failed = probed.Failed.ToProbes(), NoRollback = Reason, InDoubt = true };
     }
 
     /// <summary>True when what an update has replaced may be removed: all of it has succeeded, and the probes have passed.</summary>
@@ -157,7 +156,7 @@ internal static class UpdateVerdict
     /// <param name="restarted">The probes of the units that run well with another process than before.</param>
     /// <param name="order">The protection.</param>
     public static Evidence WithDocument(
-        Evidence probed, PatchEffect effect, string output, IReadOnlyList<string> restarted, ProtectionOrder order)
+        Evidence probed, PatchEffect effect, string output, IReadOnlyList<CheckId> restarted, ProtectionOrder order)
     {
         var failures = ServiceFailures.Read(output)
             .Concat(ServiceFailures.FoundByProbes(output, probed, blamesNone: order.OnlyRestartedServices))
@@ -173,7 +172,7 @@ internal static class UpdateVerdict
         }
 
         // One that has failed its check was not stopped, so its machine is no worse. And nobody has asked for packages to be held.
-        var stopped = failures.Where(failure => down.Any(probe => probe.Name == ServiceFailures.UnitOf(failure.Name)));
+        var stopped = failures.Where(failure => down.ToChecks().Any(result => result.Id == failure.Start.Subject));
         return WithServices(probed, effect, [.. stopped]) with { NoRollback = null, InDoubt = true };
     }
 
@@ -183,7 +182,7 @@ internal static class UpdateVerdict
     /// <param name="failures">The services that count.</param>
     private static Evidence WithServices(Evidence probed, PatchEffect effect, IReadOnlyList<ServiceFailure> failures)
     {
-        var starts = failures.Select(failure => new ProbeResult(ProbeResult.StartOf(failure.Name), failure.Problem));
+        var starts = failures.Select(failure => failure.Start.FailWith(failure.Problem));
         ProbeResult[] failed = [.. starts, .. probed.Failed ?? []];
         if (failed is [])
         {
@@ -202,7 +201,7 @@ internal static class UpdateVerdict
         }
 
         // A rollback restarts the guest. That would stop a service that still runs, and start none that could not start before.
-        var isUpdateBad = failures.Any(failure => failure.IsBrokenByUpdate) || failed.Any(probe => probe.Name is ProbeScript.Packages);
+        var isUpdateBad = failures.Any(failure => failure.IsBrokenByUpdate) || failed.HasFailure(CheckType.Packages);
         var reason = $"nothing shows that a rollback would let {unexplained.Name} start";
         return evidence with { NoRollback = reason, InDoubt = probed.InDoubt || !isUpdateBad };
     }
@@ -241,7 +240,7 @@ internal static class UpdateVerdict
     // Why a guest may be silent without the update's fault.
     private static string? OtherCause(ProbeResult[] failed, string? stoppedBy)
     {
-        if (failed is not [{ Name: ProbeResult.Guest } silent])
+        if (failed.FindSilence() is not { } silence)
         {
             return null;
         }
@@ -251,6 +250,6 @@ internal static class UpdateVerdict
             return $"{stoppedBy} has stopped it";
         }
 
-        return silent.Problem is Prober.Unknown ? silent.Problem : null;
+        return silence.Type is FailureType.StateUnknown ? $"{silence}" : null;
     }
 }

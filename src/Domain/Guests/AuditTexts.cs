@@ -75,7 +75,7 @@ public static partial class AuditTexts
     [GeneratedRegex(@"^[A-Za-z0-9][A-Za-z0-9.-]*")]
     private static partial Regex Server();
 
-    // A probe's name, where ProbeResult.Summary puts it.
+    // A probe's name, where CheckText.Summarize puts it.
     [GeneratedRegex(@"(?<=^|[:;] |\()command .*", RegexOptions.Singleline)]
     private static partial Regex ProbeCommand();
 }

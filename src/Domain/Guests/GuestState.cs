@@ -1,8 +1,8 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Releases;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
-using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Domain.Guests;
 
@@ -129,7 +129,7 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
         {
             if (Last is null && Trouble is { Failure.Code: JobCode.ProbeFailed } failed)
             {
-                return new(failed.Operation, At, At, [ProbeResult.Guest]) { Problem = failed.Failure.Message };
+                return new(failed.Operation, At, At, [$"{CheckId.Machine}"]) { Problem = failed.Failure.Message };
             }
 
             return Aftercare;

@@ -1,3 +1,4 @@
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -32,7 +33,9 @@ public static class JobNeeds
         new(Capability.Aftercare, "probes some time after an update", JobCode.UnsupportedJob,
             job => job is SettleSnapshots || job.Protection?.Look is not null),
         new(Capability.AnswerProbes, "the probes of sites, name servers and forwarding", JobCode.UnsupportedJob,
-            job => job.Protection?.Look?.Probes.Any(IsOfAnswer) is true),
+            job => RepeatsCheck(job, Capability.AnswerProbes)),
+        new(Capability.ClientChecks, "this health check", JobCode.UnsupportedJob,
+            job => job.Protection?.Look is { IsAfterRun: true } || RepeatsCheck(job, Capability.ClientChecks)),
 
         // An update with this option is installed all the same, and says that the services were not restarted.
         new(Capability.ServiceRestarts, "a restart of services", JobCode.UnsupportedJob,
@@ -59,9 +62,8 @@ public static class JobNeeds
     public static bool HasCommands(Job job) => job is PatchJob and not PatchJob { CommandBefore: null, CommandAfter: null };
 
     // An older agent would take such a probe for one that a person has deleted, and the guest for well.
-    private static bool IsOfAnswer(string probe) =>
-        probe is ProbeResult.NameServer or "IPv4 forwarding" or "IPv6 forwarding"
-        || probe.StartsWith(ProbeResult.Site, StringComparison.Ordinal);
+    private static bool RepeatsCheck(Job job, string capability) =>
+        job.Protection?.Look?.Probes.Any(name => OlderAgents.FindCapability(CheckText.ReadId(name)) == capability) is true;
 
     // An older agent would remove all but three.
     private static bool KeepsMoreBackups(Job job) =>

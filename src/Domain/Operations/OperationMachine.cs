@@ -1,4 +1,6 @@
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -147,8 +149,8 @@ public static class OperationMachine
         }
 
         // An application's script may stop a service and then fail. Where no probe has failed, the agent has made its cause one.
-        var isCauseMissing = findings?.Tried is not null && evidence?.Failed is not [{ Name: ProbeResult.Application }];
-        if (evidence?.Verdict(isCauseMissing ? findings!.Error?.Message : null) is not var (code, message))
+        var isCauseMissing = findings?.Tried is not null && evidence?.Failed.ToChecks() is not [{ Id.Type: CheckType.Application }];
+        if (evidence?.DescribeFailure(isCauseMissing ? findings!.Error?.Message : null) is not var (code, message))
         {
             return null;
         }
@@ -161,7 +163,7 @@ public static class OperationMachine
     private static Refusal? VerdictOfCopy(RehearsalReport? rehearsal, PatchFindings found) => rehearsal switch
     {
         { Failed: [_, ..] } =>
-            new(JobCode.RehearsalFailed, $"The copy is worse after the update: {ProbeResult.Summary(rehearsal.Failed)}."),
+            new(JobCode.RehearsalFailed, $"The copy is worse after the update: {CheckText.Summarize(rehearsal.Failed)}."),
         null when found is not { Packages: [], Removed: [] } => new(JobCode.NoCopy, "The agent does not say that it has tried a copy."),
         _ => null,
     };

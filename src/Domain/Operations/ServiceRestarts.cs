@@ -1,3 +1,5 @@
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -57,12 +59,12 @@ public static class ServiceRestarts
             return null;
         }
 
-        if (evidence.Verdict() is (ServiceFailed, var ofServices))
+        if (evidence.DescribeFailure() is (ServiceFailed, var ofServices))
         {
             return new(ServiceFailed, ofServices);
         }
 
-        var message = $"Its services were restarted. Worse after the restart: {ProbeResult.Summary(failed)}.";
+        var message = $"Its services were restarted. Worse after the restart: {CheckText.Summarize(failed)}.";
         return new(JobCode.WorseAfterRestart, message);
     }
 }

@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -135,7 +136,7 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
 
     /// <summary>True when a health check has found this server running in the guest.</summary>
     public bool RewindsServer() =>
-        Undone.Append(Update).Any(update => update?.Evidence?.Before?.Any(probe => probe.Name is ProbeResult.Server) is true);
+        Undone.Append(Update).Any(update => update?.Evidence?.Before?.Any(probe => probe.IsOfType(CheckType.Server)) is true);
 
     /// <summary>Lists the packages that <see cref="Prepare"/> would hold.</summary>
     public IReadOnlyList<string> ListHolds(DateTimeOffset now)

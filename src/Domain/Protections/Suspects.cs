@@ -2,6 +2,8 @@ using System.Text.RegularExpressions;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Domain.Protections;
@@ -99,14 +101,15 @@ public static partial class Suspects
             yield break;
         }
 
-        // A web server answers with such a status for the application behind it.
-        ProbeResult[] failed = [.. evidence.Failed!.Where(probe => IsOfUnit(probe) || !ServerError().IsMatch(probe.Problem ?? ""))];
-        var webServers = evidence.Failed!.Except(failed).SelectMany(probe => ServicesOf(probe, evidence.Before ?? [])).ToHashSet();
+        var before = evidence.Before.ToChecks();
+        var byApplication = evidence.Failed.ToChecks().ToLookup(IsApplicationError);
+        var failed = byApplication[false].ToArray();
+        var webServers = byApplication[true].SelectMany(result => FindServices(result, before)).ToHashSet();
         var ofWebServers = WithSameSource(items, item => item.Runs.Any(webServers.Contains)).ToHashSet();
         var likely = items.Except(ofBase).Except(ofWebServers).ToHashSet();
-        var services = failed.SelectMany(probe => ServicesOf(probe, evidence.Before ?? [])).ToHashSet();
-        var isOfForwarding = failed.Any(probe => probe.Name.Contains("forward", StringComparison.OrdinalIgnoreCase));
-        var isOfTls = failed.Any(probe => Tls().IsMatch(probe.Problem ?? ""));
+        var services = failed.SelectMany(result => FindServices(result, before)).ToHashSet();
+        var isOfForwarding = failed.Any(result => result.Id.Type is CheckType.Forwarding);
+        var isOfTls = failed.Any(result => Tls().IsMatch(result.Failure?.Detail ?? ""));
 
         yield return (item => item.Traits is { HalfInstalled: true }, "are the packages that were left half installed");
         yield return (item => item.HasFailed && !ofBase.Contains(item), "are the packages that could not be installed");
@@ -123,20 +126,22 @@ public static partial class Suspects
         }
     }
 
-    private static bool IsOfUnit(ProbeResult probe) =>
-        ProbeResult.UnitOfStart(probe.Name) is not null || probe.Name.StartsWith("unit ", StringComparison.Ordinal);
+    // A web server answers with an error for the application behind it. For a late failure, only the name of the check may be known.
+    private static bool IsApplicationError(HealthResult failed) =>
+        failed.Failure is { Type: FailureType.HttpStatus, Code: >= 500 } || failed is { Id.Type: CheckType.Site, Failure.Type: FailureType.Other };
 
-    // The unit of a probe, or what listened on its port before the update.
-    private static IEnumerable<string> ServicesOf(ProbeResult failed, IReadOnlyList<ProbeResult> before)
+    // The unit of a check, or whatever listened on its port before the update.
+    private static IEnumerable<string> FindServices(HealthResult failed, HealthResult[] before)
     {
-        if (IsOfUnit(failed))
+        if (failed.Id.Subject.Type is CheckType.Unit)
         {
-            return [ProbeResult.UnitOfStart(failed.Name) ?? failed.Name];
+            return [$"{failed.Id.Subject}"];
         }
 
-        var port = failed.Name.StartsWith("name server", StringComparison.Ordinal) ? "port 53" : Port().Match(failed.Name).Value;
-        var same = before.Where(probe => probe.Name == failed.Name || probe.Name == $"tcp {port}" || probe.Name == $"udp {port}");
-        return same.Select(probe => probe.Owner).OfType<string>();
+        // An owner's check names its port in its text.
+        var port = failed.Id.IsRequest ? failed.Id.RequestPort.Port : failed.Id.Port;
+        var same = before.Where(old => old.Id.IsPort && (old.Id.Port == port || failed.Id.Name == $"{new Probe { Port = old.Id.Port }}"));
+        return same.Select(old => old.Owner?.ToString()).OfType<string>();
     }
 
     private static Item[] WithSameSource(Item[] items, Func<Item, bool> fits)
@@ -171,14 +176,9 @@ public static partial class Suspects
         return [.. items];
     }
 
-    [GeneratedRegex(@"\b5[0-9][0-9]\b")]
-    private static partial Regex ServerError();
-
+    // Matches what a program has logged, which only exists as text.
     [GeneratedRegex(@"\b(lib(ssl|crypto)|(Open)?SSL|TLS)")]
     private static partial Regex Tls();
-
-    [GeneratedRegex("port [0-9]+")]
-    private static partial Regex Port();
 
     private sealed record Item(string Name, string? From, string? To, bool Security, PackageTraits? Traits)
     {

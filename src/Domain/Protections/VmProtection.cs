@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -155,7 +156,7 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
         IReadOnlyList<ProbeResult> inside = [];
         if (probed is not null)
         {
-            inside = probed.Evidence?.StillFailing ?? [new(ProbeResult.Guest, "its agent has not answered")];
+            inside = probed.Evidence?.StillFailing ?? [CheckId.Machine.FailWith("its agent has not answered")];
         }
 
         var withProbes = outcome with { StillFailing = [.. outcome.StillFailing ?? [], .. inside] };

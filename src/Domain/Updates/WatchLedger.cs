@@ -1,5 +1,7 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -156,13 +158,13 @@ public static class WatchLedger
             return known.IsWorse || look.CreatedAt >= known.LookAt ? null : known;
         }
 
-        if (known.IsWorse || (failing is [{ Name: ProbeResult.Guest }] && now - known.Since < SilentFor))
+        if (known.IsWorse || (failing.FindSilence() is not null && now - known.Since < SilentFor))
         {
             return again;
         }
 
-        var problem = $"Probes passed after the update, and failed later: {ProbeResult.Summary(failing)}. It was not rolled back.";
-        var names = Names(known, failing.Select(probe => probe.Name).Except([ProbeResult.Guest]));
+        var problem = $"Probes passed after the update, and failed later: {CheckText.Summarize(failing)}. It was not rolled back.";
+        var names = Names(known, failing.Where(probe => !probe.IsOfType(CheckType.Machine)).Select(probe => probe.Name));
         return known with { Since = now, LookAt = now + ShortestPause, Probes = names, Problem = Bounded(problem) };
     }
 

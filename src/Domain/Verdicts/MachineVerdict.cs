@@ -1,5 +1,6 @@
 using System.Globalization;
 using NannyOrleans.Domain.Releases;
+using NannyOrleans.Health.Observations;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Readers;
 

@@ -7,6 +7,7 @@ using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Settings;
 using NannyOrleans.Grains.Updates;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;

@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
-using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Protocol.Protections;
 
@@ -71,99 +70,8 @@ public sealed record Evidence
     public Evidence After(Evidence back) =>
         this with { RolledBack = back.RolledBack, NoRollback = back.NoRollback, StillFailing = back.StillFailing, Backup = back.Backup };
 
-    /// <summary>True when the probes fail just the same after the rollback: then the update was not the cause.</summary>
-    public bool IsCleared()
-    {
-        if (!RolledBack || Failed is null or [] || StillFailing is null)
-        {
-            return false;
-        }
-
-        // A guest that does not answer shows nothing.
-        return Failed.All(failed => failed.Name is not ProbeResult.Guest && StillFailing.Any(still => still.Name == Seen(failed)));
-
-        static string Seen(ProbeResult probe) => ProbeResult.UnitOfStart(probe.Name) ?? probe.Name;
-    }
-
-    /// <summary>True when the guest was rolled back, and is wrong in another way now.</summary>
-    public bool IsStillWrong() => RolledBack && StillFailing is [_, ..] && !IsCleared();
-
     /// <summary>True when the update has made its guest worse, and the guest has stayed so.</summary>
     public bool LeavesWorse() => Failed is [_, ..] && !RolledBack;
-
-    /// <summary>True when the update's packages are to be held.</summary>
-    public bool BlamesUpdate()
-    {
-        if (RolledBack)
-        {
-            return !IsCleared();
-        }
-
-        return LeavesWorse() && !InDoubt && NoRollback is not NothingInstalled;
-    }
-
-    /// <summary>The code and message of an update that made its guest worse; null when it did not.</summary>
-    /// <param name="cause">Why the update itself has failed, in whole sentences; null when it has not, or that says nothing more.</param>
-    public (string Code, string Message)? Verdict(string? cause = null)
-    {
-        if (Failed is null or [])
-        {
-            return null;
-        }
-
-        var (code, failed) = WhatFailed(Failed);
-        if (cause is not null)
-        {
-            failed += $" {cause.TrimEnd('.')}.";
-        }
-
-        if (!RolledBack)
-        {
-            return (code, $"{failed} Not rolled back: {NoRollback ?? "there is no snapshot"}.");
-        }
-
-        var message = $"Update undone: {failed} Changes since the snapshot are lost.";
-        if (IsCleared())
-        {
-            message += $" {Cleared}";
-        }
-        else if (StillFailing is [_, ..])
-        {
-            message += $" Still wrong after the rollback: {ProbeResult.Summary(StillFailing)}.";
-        }
-
-        return (JobCode.RolledBack, message);
-    }
-
-    private (string Code, string Sentences) WhatFailed(IReadOnlyList<ProbeResult> failed)
-    {
-        var isOnlyRestart = NoRollback is NothingInstalled;
-        var starts = failed.Where(probe => ProbeResult.UnitOfStart(probe.Name) is not null).ToList();
-        var others = failed.Except(starts).ToList();
-        var sentences = starts.Take(3).Select(probe => probe.Problem).ToList();
-        if (starts.Count > 3)
-        {
-            sentences.Add("More services do not start.");
-        }
-
-        if (others is not [] && RolledBack && starts is [])
-        {
-            sentences.Add($"{ProbeResult.Summary(others)}.");
-        }
-        else if (others is not [])
-        {
-            var cause = isOnlyRestart ? "the restart of services" : "the update";
-            sentences.Add($"Worse after {cause}: {ProbeResult.Summary(others)}.");
-        }
-
-        var text = string.Join(' ', sentences);
-        if (starts is not [])
-        {
-            return (JobCode.ServiceFailed, text);
-        }
-
-        return (isOnlyRestart ? JobCode.WorseAfterRestart : JobCode.ProbeFailed, text);
-    }
 
     /// <summary>True when no part is missing or too long. An agent may say anything.</summary>
     public bool IsSound() => new[] { Snapshot, Backup }.All(point => point is null || RestorePoint.IsSound(point))

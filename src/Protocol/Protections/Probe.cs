@@ -54,29 +54,11 @@ public sealed record Probe
             && address is { Scheme: "http" or "https", UserInfo: "" };
 }
 
-/// <summary>What one probe found.</summary>
+/// <summary>The result of one health check, as agents send it and tasks store it. Only <c>CheckText</c> interprets its texts.</summary>
 /// <param name="Name">Such as <c>unit nginx.service</c> or <c>tcp port 443</c>.</param>
 /// <param name="Problem">What is wrong; null when it passed.</param>
 public sealed record ProbeResult(string Name, string? Problem = null)
 {
-    /// <summary>The probe that the guest runs and takes commands. When it fails, the others say nothing.</summary>
-    public const string Guest = "guest";
-
-    /// <summary>The name of the probe that only a guest with a NannyOrleans server has.</summary>
-    public const string Server = "NannyOrleans server";
-
-    /// <summary>The name under which an update of an image or application that did not finish counts as a failed probe.</summary>
-    public const string Application = "application";
-
-    /// <summary>What the name of the probe of a container of Docker or Podman begins with.</summary>
-    public const string Container = "container ";
-
-    /// <summary>What the name of the probe that a port answers HTTP begins with. The port follows.</summary>
-    public const string Site = "site on port ";
-
-    /// <summary>The probe that the guest's own name server answers.</summary>
-    public const string NameServer = "name server";
-
     /// <summary>What to expect of it; null for a probe that stays as it is unless somebody changes the guest.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ProbeKind? Kind { get; init; }
@@ -92,43 +74,29 @@ public sealed record ProbeResult(string Name, string? Problem = null)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Run { get; init; }
 
-    /// <summary>Says the first of some failures in one line.</summary>
-    public static string Summary(IReadOnlyList<ProbeResult> failed)
-    {
-        var first = string.Join("; ", failed.Take(3).Select(InWords));
-        return failed.Count > 3 ? $"{first}; {failed.Count - 3} more" : first;
-    }
+    /// <summary>The HTTP status of a site, after redirects within the machine; null from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Status { get; init; }
 
-    /// <summary>The name of the probe that a service can start. It fails from a failed restart until the service has started anew.</summary>
-    public static string StartOf(string service) => Start + service;
+    /// <summary>The number of rules in a firewall chain; null for any other check.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Rules { get; init; }
 
-    /// <summary>For a name of <see cref="StartOf"/>, that of the probe of its unit; null for any other.</summary>
-    public static string? UnitOfStart(string name) =>
-        name.StartsWith(Start, StringComparison.Ordinal) ? $"unit {name[Start.Length..]}.service" : null;
+    /// <summary>True for a port that the network can reach, and not only the machine itself.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPublic { get; init; }
 
-    private static string InWords(ProbeResult failed) => (failed.Name.Split(' '), failed.Problem) switch
-    {
-        (["tcp", "port", var port], Gone) => $"port {port} stopped answering",
-        (["udp", "port", var port], Gone) => $"UDP port {port} was closed",
-        (["unit", var unit], Gone) => $"{unit} stopped running",
-        (["unit", var unit], { } problem) when problem.StartsWith("failed", StringComparison.Ordinal) => $"{unit} {problem}",
-        (["container", _], Gone) => $"{failed.Name} stopped running",
-        (["container", _], "failed: unhealthy") => $"{failed.Name} is unhealthy",
-        (["container", _], { } problem) when problem.StartsWith("failed", StringComparison.Ordinal) => $"{failed.Name} {problem}",
-        (["Docker", "engine"], Gone) => "the Docker engine stopped running",
-        (["site", "on", "port", _] or ["name", "server"], { } problem) when problem.Split(' ') is ["status", var status] =>
-            $"the {failed.Name} answers {status}",
-        (["site", "on", "port", _] or ["name", "server"], _) => $"the {failed.Name} stopped answering",
-        (["IPv4" or "IPv6", "forwarding"], _) => $"{failed.Name} is off",
-        (["default", "route"], Gone) => "the default route is gone",
-        ([Guest], var problem) => $"the machine does not answer ({problem})",
-        _ => $"{failed.Name}: {failed.Problem}",
-    };
+    /// <summary>True for a port on which connections are waiting to be accepted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasBacklog { get; init; }
 
-    /// <summary>The problem of a port, unit or route that was there before and is not now.</summary>
-    public const string Gone = "gone";
+    /// <summary>True for a unit that was started by hand, so that no boot starts it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsManual { get; init; }
 
-    private const string Start = "start of ";
+    /// <summary>True for a unit that has a TCP connection to a service on another machine.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsClient { get; init; }
 }
 
 /// <summary>Why a probe may change without an update.</summary>

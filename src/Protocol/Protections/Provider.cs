@@ -11,6 +11,10 @@ public sealed record Provider(Vmid Vmid, string Name)
     /// <summary>The most providers in one job.</summary>
     public const int MaxCount = 50;
 
+    /// <summary>True when the dependent, or a guest in between, opens TCP connections to it, as to a database.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsBackend { get; init; }
+
     /// <summary>True when the same run has updated or rebooted it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasChanged { get; init; }

@@ -1,5 +1,4 @@
 using System.Text;
-using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Agent.Updates;
@@ -96,7 +95,7 @@ public sealed class DownloadVerdictTests
         var withCommand = Update with { CommandBefore = new("open-firewall") };
 
         Assert.Null(Decide(withCommand, Failed, Error));
-        Assert.Null(Decide(Update, Failed, Error, new ProbeResult(ProbeScript.Packages, "curl is half-configured")));
+        Assert.Null(Decide(Update, Failed, Error, new ProbeResult("packages", "curl is half-configured")));
         Assert.NotNull(Decide(withCommand, Failed with { Outcome = JobOutcome.Cancelled, Code = null }, Error));
     }
 

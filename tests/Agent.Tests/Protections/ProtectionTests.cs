@@ -54,7 +54,7 @@ public sealed class ProtectionTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var probe = new Probe { Url = $"https://shop.invalid:{((IPEndPoint)listener.LocalEndpoint).Port}/", Status = 200 };
-        var probing = new NetworkProbes([IPAddress.Loopback], null).Run(probe, default);
+        var probing = new MachineNetwork([IPAddress.Loopback], null).Run(probe, default);
         await using var tls = new SslStream((await listener.AcceptTcpClientAsync()).GetStream());
         await tls.AuthenticateAsServerAsync(certificate);
         await tls.ReadAtLeastAsync(new byte[4096], 1);

@@ -1,10 +1,12 @@
 using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Guests;
-using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Agent.Updates;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
+using NannyOrleans.Health.Observations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -71,9 +73,11 @@ public sealed class ReleaseRuleTests
     [InlineData("systemd-resolved", "nginx", "active", true)]
     public void A_removed_unit_is_missed_unless_a_new_version_runs(string gone, string other, string state, bool isMissed)
     {
-        var before = GuestLook.Parse($"guest\n{UpgradeHost.Unit(gone)}{UpgradeHost.Unit("php7.4-fpm")}end\n", []).Probes;
-        var look = GuestLook.Parse($"guest\n{UpgradeHost.Unit(other, state)}end\n", []);
-        Assert.Equal(isMissed, DroppedUnits.Missed(before, $"unit {gone}.service", look).Any());
+        var before = Observe(UpgradeHost.Unit(gone) + UpgradeHost.Unit("php7.4-fpm")).Results;
+        var observed = Observe(UpgradeHost.Unit(other, state));
+        Assert.Equal(isMissed, RemovedUnits.FindMissed(before, [CheckId.Unit($"{gone}.service")], observed).Any());
+
+        static MachineObservation Observe(string rows) => ObservationReader.Read(FactSheet.Parse($"guest\n{rows}end\n"), []);
     }
 
     [Fact]

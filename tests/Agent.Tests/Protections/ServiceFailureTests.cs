@@ -1,5 +1,7 @@
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Agent.Updates;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -21,7 +23,7 @@ public sealed class ServiceFailureTests
     private static readonly Evidence Saved = new()
     {
         Snapshot = new("nanny_01", DateTimeOffset.UnixEpoch),
-        Before = [new(ProbeResult.Guest), new("unit web.service"), new("unit db.service")],
+        Before = [new("guest"), new("unit web.service"), new("unit db.service")],
     };
 
     [Theory]
@@ -41,7 +43,7 @@ public sealed class ServiceFailureTests
     {
         var (evidence, decided) = Judge(members, isDown);
 
-        Assert.Equal((sequel, isHeld, code), ($"{decided}", evidence.BlamesUpdate(), evidence.Verdict()?.Code));
+        Assert.Equal((sequel, isHeld, code), ($"{decided}", evidence.BlamesUpdate(), evidence.DescribeFailure()?.Code));
         Assert.True(evidence.IsSound());
     }
 
@@ -59,7 +61,7 @@ public sealed class ServiceFailureTests
     [Fact]
     public void The_message_has_the_words_of_the_service()
     {
-        var verdict = Judge(Installed + Failed, isDown: false).Evidence.Verdict();
+        var verdict = Judge(Installed + Failed, isDown: false).Evidence.DescribeFailure();
 
         Assert.StartsWith("web says: bad line 3. Not rolled back", verdict?.Message);
     }
@@ -71,8 +73,8 @@ public sealed class ServiceFailureTests
 
         Assert.False(evidence.After(new() { RolledBack = true, StillFailing = [Down] }).BlamesUpdate());
         Assert.True(evidence.After(new() { RolledBack = true, StillFailing = [] }).BlamesUpdate());
-        Assert.Equal(["web"], ServiceFailures.DownAfterRollback(evidence.After(new() { RolledBack = true, StillFailing = [Down] })));
-        Assert.Empty(ServiceFailures.DownAfterRollback(evidence.After(new() { RolledBack = true, StillFailing = [] })));
+        Assert.Equal(["web"], evidence.After(new() { RolledBack = true, StillFailing = [Down] }).ListServicesDownAfterRollback());
+        Assert.Empty(evidence.After(new() { RolledBack = true, StillFailing = [] }).ListServicesDownAfterRollback());
     }
 
     [Fact]
@@ -81,7 +83,7 @@ public sealed class ServiceFailureTests
         var failure = new ServiceFailure("web", "It is still activating.", IsBrokenByUpdate: false);
 
         Assert.True(ServiceFailures.Counts(failure, Saved, [], new()));
-        Assert.False(ServiceFailures.Counts(failure, Saved, [Down.Name], new()));
+        Assert.False(ServiceFailures.Counts(failure, Saved, [Down.ToCheck().Id], new()));
         Assert.False(ServiceFailures.Counts(failure, Saved, [], new() { Ignore = [Down.Name] }));
     }
 
@@ -132,7 +134,7 @@ public sealed class ServiceFailureTests
         var outcome = failures is [] ? JobOutcome.Succeeded : JobOutcome.Failed;
         var report = new JobReport(Job.Id, outcome, null) { StartedAt = DateTimeOffset.UnixEpoch, StandardOutput = $"{{{members}}}" };
         var effect = PatchResult.Of(Job, report);
-        var probed = UpdateVerdict.Probed(Saved, effect, new(isDown ? [Down] : [], null, []), null, null);
+        var probed = UpdateVerdict.Probed(Saved, effect, new(isDown ? [Down.ToCheck()] : [], null), null, null);
         var evidence = UpdateVerdict.WithDocument(probed, effect, report.StandardOutput, [], new(new(), "admin"));
         return (evidence, UpdateVerdict.Decide(evidence, effect, outcome, keepsEarlier: false));
     }

@@ -1,4 +1,5 @@
 using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 

@@ -1,4 +1,4 @@
-using NannyOrleans.Agent.Updates;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Jobs;
 
@@ -46,7 +46,7 @@ public sealed class UpdateStepsTests : IAsyncLifetime
         Assert.Equal((code, trace), (end.Code, machine.Trace));
         Assert.Contains(document, end.StandardOutput);
         Assert.Equal(file is "fail-tidy", end.Warning is not null);
-        Assert.Equal(file is "fail-install" ? [new(UpdateVerdict.Application, "Its words")] : [], end.Evidence!.Failed ?? []);
+        Assert.Equal(file is "fail-install" ? [new("application", "Its words")] : [], end.Evidence!.Failed ?? []);
     }
 
     [Fact]

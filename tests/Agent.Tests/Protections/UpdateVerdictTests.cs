@@ -1,5 +1,6 @@
-using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Updates;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -9,14 +10,14 @@ namespace NannyOrleans.Agent.Tests.Protections;
 public sealed class UpdateVerdictTests
 {
     private static readonly RestorePoint Snapshot = new("nanny_01", DateTimeOffset.UnixEpoch);
-    private static readonly ProbeResult Runs = new(ProbeResult.Guest);
+    private static readonly ProbeResult Runs = new("guest");
     private static readonly ProbeResult PortClosed = new("tcp port 80", "refused");
-    private static readonly ProbeResult NoNames = new(ProbeScript.Dns, "no answer");
+    private static readonly ProbeResult NoNames = new("DNS", "no answer");
 
     private static readonly ProbeResult[][] Befores =
     [
-        [Runs, new(ProbeScript.Packages)], [Runs, new(ProbeScript.Packages, "half installed")], [Runs, new(ProbeScript.Server)],
-        [new(ProbeResult.Guest, Prober.Stopped)], [new(ProbeResult.Guest, Prober.Unknown)],
+        [Runs, new("packages")], [Runs, new("packages", "half installed")], [Runs, new("NannyOrleans server")],
+        [new("guest", "it is stopped")], [new("guest", "its host cannot tell whether it runs")],
     ];
 
     private static readonly Evidence[] Saves =
@@ -27,7 +28,7 @@ public sealed class UpdateVerdictTests
 
     private static readonly ProbeResult[][] Afters =
     [
-        [], [PortClosed], [NoNames], [NoNames, PortClosed], [new(ProbeResult.Guest, Prober.Stopped)], [new(ProbeResult.Guest, Prober.Unknown)],
+        [], [PortClosed], [NoNames], [NoNames, PortClosed], [new("guest", "it is stopped")], [new("guest", "its host cannot tell whether it runs")],
     ];
 
     private static readonly (PatchEffect Effect, JobOutcome Outcome)[] Ends =
@@ -57,6 +58,13 @@ public sealed class UpdateVerdictTests
            },
     ];
 
+    [Theory]
+    [InlineData("Podman", "it does not answer", "Podman")]
+    [InlineData("Docker engine", "it does not answer", "Docker")]
+    [InlineData("Podman", null, null)]
+    public void Containers_that_were_not_seen_before_the_update_get_a_warning(string check, string? problem, string? engine) =>
+        Assert.Equal(engine, UpdateVerdict.UnprobedContainers([new(check, problem)])?.Split(' ')[0]);
+
     [Fact]
     public void A_guest_is_never_updated_unprobed_or_without_the_snapshot_that_is_required()
     {
@@ -68,7 +76,7 @@ public sealed class UpdateVerdictTests
     public void A_guest_goes_back_only_to_a_fresh_snapshot_and_never_where_that_is_forbidden()
     {
         Law(world => world.Made.Snapshot is null || world.IsStale || world.Made.NoRollback is not null, IsNotRolledBack);
-        Law(world => world.Before.Any(probe => probe.Name is ProbeScript.Server), IsNotRolledBack);
+        Law(world => world.Before.Any(probe => probe.Name is "NannyOrleans server"), IsNotRolledBack);
     }
 
     [Fact]
@@ -77,14 +85,14 @@ public sealed class UpdateVerdictTests
         Law(world => world.Effect is PatchEffect.Nothing, IsNotRolledBack);
         Law(world => world.Worse is [] && world.Effect is not PatchEffect.Broken, IsNotRolledBack);
         Law(world => world.Effect is PatchEffect.Tried && world.Worse.SequenceEqual([NoNames]), IsNotRolledBack);
-        Law(world => world.Worse is [{ Name: ProbeResult.Guest }] && world.StoppedBy is not null, IsNotRolledBack);
-        Law(world => world.Worse is [{ Problem: Prober.Unknown }], IsNotRolledBack);
+        Law(world => world.Worse is [{ Name: "guest" }] && world.StoppedBy is not null, IsNotRolledBack);
+        Law(world => world.Worse is [{ Problem: "its host cannot tell whether it runs" }], IsNotRolledBack);
     }
 
     [Fact]
     public void A_guest_that_is_worse_is_never_a_success_and_keeps_its_snapshot()
     {
-        Law(IsWorse, walk => walk is null || (walk.Evidence.Verdict() is not null && walk.Sequel is not PostUpdateAction.Prune));
+        Law(IsWorse, walk => walk is null || (walk.Evidence.DescribeFailure() is not null && walk.Sequel is not PostUpdateAction.Prune));
         Law(world => world.Effect is not PatchEffect.Nothing && world.Outcome is not JobOutcome.Succeeded,
             walk => walk?.Sequel is not PostUpdateAction.Prune);
     }
@@ -103,7 +111,7 @@ public sealed class UpdateVerdictTests
     public void In_doubt_nothing_is_undone_or_held_and_a_person_is_told()
     {
         Law(world => world.Doubt is not null && world.Effect is PatchEffect.Changed,
-            walk => walk is null || (IsNotRolledBack(walk) && !walk.Evidence.BlamesUpdate() && walk.Evidence.Verdict() is not null));
+            walk => walk is null || (IsNotRolledBack(walk) && !walk.Evidence.BlamesUpdate() && walk.Evidence.DescribeFailure() is not null));
     }
 
     [Fact]
@@ -155,7 +163,7 @@ public sealed class UpdateVerdictTests
 
             if (Effect is not PatchEffect.Nothing)
             {
-                var probed = new ProbeOutcome(Worse, Doubt, HasRestarted ? ["unit shop.service"] : []);
+                var probed = new HealthOutcome(Worse.ToChecks(), Doubt) { Restarted = HasRestarted ? [CheckId.Unit("shop.service")] : [] };
                 evidence = UpdateVerdict.Probed(evidence, Effect, probed, "E: dpkg was interrupted", StoppedBy);
             }
 

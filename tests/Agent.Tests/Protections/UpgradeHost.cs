@@ -36,6 +36,7 @@ internal sealed class UpgradeHost : IAsyncDisposable
             case $4 in
               probes) step probes; echo guest; cat $root/units-$(cat $root/release); echo end ;;
               dropped) script=$(printf %s "$3" | grep -v '^export PATH'); shift 3; sh -c "$script" "$@" ;;
+              repair) step repair "$6"; printf 'restarted\t%s\n' "$6" ;;
               *) exec "$@" ;;
             esac ;;
           snapshot)

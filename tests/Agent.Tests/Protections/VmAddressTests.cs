@@ -1,6 +1,7 @@
 using System.Net;
 using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Tests.Protections;
@@ -32,10 +33,10 @@ public sealed class VmAddressTests
     [Fact]
     public void A_vm_that_has_not_said_its_address_yet_has_that_of_its_first_look()
     {
-        var before = VmAddress.Noted([new(ProbeResult.Guest)], IPAddress.Parse("192.0.2.7"));
+        var before = VmAddress.Note([new(CheckId.Machine)], IPAddress.Parse("192.0.2.7"));
         var order = new ProtectionOrder(new(), "admin");
 
-        Assert.Equal("192.0.2.7", VmAddress.Of(order, before));
-        Assert.Equal("192.0.2.8", VmAddress.Of(order with { Address = "192.0.2.8" }, before));
+        Assert.Equal("192.0.2.7", VmAddress.Find(order, before));
+        Assert.Equal("192.0.2.8", VmAddress.Find(order with { Address = "192.0.2.8" }, before));
     }
 }

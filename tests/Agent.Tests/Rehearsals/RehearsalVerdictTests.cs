@@ -1,4 +1,3 @@
-using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Rehearsals;
 using NannyOrleans.Agent.Tests.Support;
@@ -63,8 +62,8 @@ public sealed class RehearsalVerdictTests
         var order = new ProtectionOrder(policy, "admin") { Address = "192.0.2.7", FromOutside = true };
         var job = RunningAgent.Job(new("apt-update.sh", "")) with { Protection = order, CommandAfter = new("true") };
         ProbeResult[] original =
-            [new("guest"), new(ProbeScript.Route), new("tcp port 80"), new("tcp port 5432"), new("unit fwupd.service")];
-        ProbeResult[] before = [new("guest"), new(ProbeScript.Dns, "no"), new("tcp port 80"), new("unit db.service", "failed")];
+            [new("guest"), new("default route"), new("tcp port 80"), new("tcp port 5432"), new("unit fwupd.service")];
+        ProbeResult[] before = [new("guest"), new("DNS", "no"), new("tcp port 80"), new("unit db.service", "failed")];
 
         Assert.True(RehearsalVerdict.OrderForCopy(order) is { Address: null, FromOutside: false });
         Assert.Equal(
@@ -78,8 +77,8 @@ public sealed class RehearsalVerdictTests
     [InlineData("unit db.service", null, null, false)]
     [InlineData("unit db.service", "failed", "failed", false)] // the update cannot make it worse in the original either
     [InlineData("unit ignored.service", null, "failed", false)]
-    [InlineData(ProbeScript.Route, null, "absent", false)]
-    [InlineData(ProbeScript.Dns, null, "not resolved", false)]
+    [InlineData("default route", null, "absent", false)]
+    [InlineData("DNS", null, "not resolved", false)]
     [InlineData("unit networking.service", null, "failed", false)]
     [InlineData("unit systemd-networkd-wait-online.service", null, "failed", false)]
     public void What_works_only_in_the_original_makes_it_partial(string name, string? inOriginal, string? onCopy, bool isPartial)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Health.Reboots;
 using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -65,7 +66,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         var files = Some.Container();
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await host.ConnectWith(shared.Server.Url, files);
-        await Patch("apply", new() { Before = [new("tcp port 80", null)], Failed = [new("tcp port 80", ProbeResult.Gone)] });
+        await Patch("apply", new() { Before = [new("tcp port 80", null)], Failed = [new("tcp port 80", "gone")] });
         await Patch("dry-run", evidence: null);
 
         var answers = await Task.WhenAll(Ctl("status"), Ctl("status", "-o", "json"));

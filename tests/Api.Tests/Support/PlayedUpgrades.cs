@@ -85,6 +85,6 @@ internal static class PlayedUpgrades
     {
         var now = DateTimeOffset.UtcNow;
         var snapshot = new RestorePoint($"nanny-{job.Id}", now) { Until = now.AddDays(14) };
-        return Listed(job, Postgres) with { Evidence = new() { Snapshot = snapshot, Before = [new(ProbeResult.Guest)], Failed = [] } };
+        return Listed(job, Postgres) with { Evidence = new() { Snapshot = snapshot, Before = [new("guest")], Failed = [] } };
     }
 }

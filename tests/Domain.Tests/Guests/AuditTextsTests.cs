@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Domain.Tests.Guests;
@@ -24,8 +25,8 @@ public sealed class AuditTextsTests
         Probe[] probes = [new() { Port = 80 }, new() { Url = "http://localhost/hunter2?api_key=hunter2" }, new() { Command = Line }];
         ProbeResult[] failed = [.. probes.Select(probe => new ProbeResult($"{probe}", "failed"))];
 
-        var ofAll = AuditTexts.WithoutProbes(sentence.Replace("{0}", ProbeResult.Summary(failed)));
-        var ofCommand = AuditTexts.WithoutProbes(sentence.Replace("{0}", ProbeResult.Summary(failed[2..])));
+        var ofAll = AuditTexts.WithoutProbes(sentence.Replace("{0}", CheckText.Summarize(failed)));
+        var ofCommand = AuditTexts.WithoutProbes(sentence.Replace("{0}", CheckText.Summarize(failed[2..])));
         Assert.DoesNotContain("hunter2", ofAll + ofCommand);
         Assert.Contains("connection to port 80: failed; http://localhost… failed; a probe's command", ofAll);
     }

@@ -69,8 +69,8 @@ public sealed class SuspectTests
     }
 
     [Theory]
-    [InlineData(ProbeResult.Server, true)]
-    [InlineData(ProbeResult.Guest, false)]
+    [InlineData("NannyOrleans server", true)]
+    [InlineData("guest", false)]
     public void The_rollback_of_the_servers_own_guest_is_recognised(string probe, bool rewindsServer)
     {
         var update = PassedAndWatched() with { Evidence = new() { Before = [new(probe)] } };

@@ -1,0 +1,130 @@
+using System.Net;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Observations;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.HealthChecks;
+
+/// <summary>
+/// Sends the requests that a machine's clients would send. Before a change it finds out what answers, and notes how in
+/// <see cref="HealthResult.Run"/>. Afterwards it only repeats the requests that got a good answer.
+/// </summary>
+/// <remarks>These results have no owner, because the program on a site's port is often a proxy, and the fault is behind it.</remarks>
+/// <param name="observed">The machine.</param>
+/// <param name="policy">The owner's settings.</param>
+/// <param name="process">A process of the container, whose network namespace connects; null for the agent's own.</param>
+/// <param name="vmAddresses">The addresses at which a VM's host reaches it; null when the requests come from inside the machine.</param>
+/// <param name="stopping">Cancels the requests.</param>
+internal sealed class ClientChecks(
+    MachineObservation observed, Protection policy, int? process, IReadOnlyList<IPAddress>? vmAddresses, CancellationToken stopping)
+{
+    private const int MostRequests = 256;
+    private const int AtOnce = 32;
+
+    private readonly RequestPlan plan = new(observed, policy);
+
+    /// <summary>How long a request waits before a change.</summary>
+    public TimeSpan FirstTimeout { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>How long a request waits afterwards. It is longer, so that a site that was only just in time is not blamed.</summary>
+    public TimeSpan LaterTimeout { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>The port that DNS queries go to.</summary>
+    public int DnsPort { get; init; } = 53;
+
+    /// <summary>Finds the sites, DNS server and mail servers, and reports how they answer.</summary>
+    public async Task<HealthResult[]> Discover()
+    {
+        var sites = CreateSiteChecks(observed.Names.Sites);
+        var found = await SendAll(plan.ListFirstRequests(), request => Discover(request, sites));
+        var named = await SendAll(sites.ListNamedSites().Where(site => !plan.IsIgnored(site.Id)), request => Discover(request, sites));
+        return [.. found, .. named];
+    }
+
+    /// <summary>Repeats the requests that were answered well. One whose port is gone gets no result.</summary>
+    public Task<HealthResult[]> Repeat(IReadOnlyList<HealthResult> before)
+    {
+        var sites = CreateSiteChecks([.. before.Where(old => old.Id.Type is CheckType.Site).Select(site => site.Id.Name)]);
+        return SendAll(before.Where(old => old is { Id.IsRequest: true, Passed: true }), old => Repeat(old, sites), 2 * MostRequests);
+    }
+
+    private static async Task<HealthResult[]> SendAll(
+        IEnumerable<HealthResult> requests, Func<HealthResult, Task<HealthResult?>> send, int most = MostRequests)
+    {
+        var results = new List<HealthResult?>();
+        foreach (var some in requests.Take(most).Chunk(AtOnce))
+        {
+            results.AddRange(await Task.WhenAll(some.Select(send)));
+        }
+
+        return [.. results.OfType<HealthResult>()];
+    }
+
+    private async Task<HealthResult?> Discover(HealthResult request, SiteChecks sites)
+    {
+        var listeners = plan.FindListeners(request.Id.RequestPort);
+        if (ListAddresses(request.Id, listeners) is not [_, ..] addresses)
+        {
+            return null;
+        }
+
+        var network = new MachineNetwork(addresses, process);
+        return request.Id.Type switch
+        {
+            CheckType.Site => await sites.Discover(request, listeners[0], network, FirstTimeout),
+            CheckType.MailGreeting => await MailGreeting.Check(network, request.Id.Port, FirstTimeout, stopping) is null ? request : null,
+            _ => await CreateDnsChecks(network, FirstTimeout).Discover(request, observed.Names.Forwarder),
+        };
+    }
+
+    private async Task<HealthResult?> Repeat(HealthResult old, SiteChecks sites)
+    {
+        // The owner has switched it off since. It gets no request, and must not count as missing.
+        if (plan.IsIgnored(old.Id))
+        {
+            return old;
+        }
+
+        var listeners = plan.FindListeners(old);
+        var isStillHarmless = old.Id.Type switch
+        {
+            CheckType.Site => listeners.All(RequestRules.MayBeSite),
+            CheckType.MailGreeting => listeners.All(RequestRules.IsMailServer),
+            _ => true,
+        };
+        if (listeners is [] || !isStillHarmless)
+        {
+            return null;
+        }
+
+        var network = new MachineNetwork(ListAddresses(old.Id, listeners), process);
+        var result = old.Id.Type switch
+        {
+            CheckType.Site => await sites.Repeat(old, listeners[0], network, LaterTimeout),
+            CheckType.MailGreeting => new(old.Id, await MailGreeting.Check(network, old.Id.Port, LaterTimeout, stopping)),
+            _ => await CreateDnsChecks(network, LaterTimeout).Repeat(old),
+        };
+
+        // The way from a host to its VM can fail by itself.
+        var mayBeNetwork = vmAddresses is not null && !network.HasConnected && result.Failure?.Type is FailureType.NoAnswer;
+        return mayBeNetwork ? result with { Kind = ProbeKind.Outside } : result;
+    }
+
+    private IPAddress[] ListAddresses(CheckId request, Listener[] listeners) => vmAddresses is null
+        ? plan.ListAddresses(request, listeners)
+        : [.. vmAddresses.Where(address => listeners.Any(listener => listener.IsReachedAt(address)))];
+
+    private SiteChecks CreateSiteChecks(IReadOnlyList<string> names) => new(names, FindSite, stopping);
+
+    // Where a redirect to another port of the machine leads; null unless that port may get requests too.
+    private MachineNetwork? FindSite(CheckId site)
+    {
+        var listeners = plan.FindListeners(site.RequestPort);
+        var isAllowed = listeners is not [] && listeners.All(RequestRules.IsSite) && !plan.IsIgnored(site);
+        return isAllowed ? new(ListAddresses(site, listeners), process) : null;
+    }
+
+    // A VM names its forwarder itself, so its host must not send anything there.
+    private DnsChecks CreateDnsChecks(MachineNetwork network, TimeSpan timeout) =>
+        new(network, forwarder => vmAddresses is null ? new([forwarder], process) : null, DnsPort, timeout / 3, stopping);
+}

@@ -1,0 +1,37 @@
+using System.Text;
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Agent.HealthChecks;
+
+/// <summary>Builds the commands that run the agent's own scripts inside a machine. The fourth word names the script in a process list.</summary>
+internal static class HealthScripts
+{
+    private static readonly string[] ServiceRules = ["services.sh", "service-kinds.sh"];
+
+    /// <summary>Observes the machine, and runs the owner's commands.</summary>
+    public static string[] Observe(IEnumerable<string> commands, bool isFirst, bool hasNetwork)
+    {
+        var call = $"is_first={(isFirst ? "1" : "")} has_no_network={(hasNetwork ? "" : "1")}\nobserve_machine";
+        return Build(["observe.sh"], call, "probes", commands);
+    }
+
+    /// <summary>Lists the facts that decide about an unattended reboot.</summary>
+    public static string[] ObserveReboot(bool isContainer) =>
+        Build([.. ServiceRules, "observe.sh", "observe-reboot.sh"], "observe_reboot", "restart-check", [isContainer ? "container" : "machine"]);
+
+    /// <summary>Prints those of the units that no longer exist.</summary>
+    public static string[] ListRemovedUnits(IEnumerable<string> units) => Build(["observe.sh"], "list_removed_units", "dropped", units);
+
+    /// <summary>Restarts those of the services that the restart rules permit.</summary>
+    public static string[] RepairServices(ServiceRestart order, IEnumerable<string> services) =>
+        Build([.. ServiceRules, "repair-services.sh"], "repair_services", "repair", [string.Join(',', order.Never), .. services]);
+
+    // Comments and indentation are removed, because the script has to fit into one argument of a command.
+    private static string[] Build(string[] files, string call, string name, IEnumerable<string> arguments)
+    {
+        var lines = files.SelectMany(file => Encoding.UTF8.GetString(BuiltInScripts.Read(file)).Split('\n'));
+        var code = lines.Select(line => line.TrimStart(' ')).Where(line => line is not ("" or ['#', ..]));
+        return ["sh", "-c", string.Join('\n', code.Append($"{call} \"$@\"")), name, .. arguments];
+    }
+}

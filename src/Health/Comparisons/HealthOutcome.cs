@@ -1,0 +1,61 @@
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Readers;
+
+namespace NannyOrleans.Health.Comparisons;
+
+/// <summary>The conclusion of the health checks after a change.</summary>
+/// <param name="Failed">The checks that passed before and fail now.</param>
+/// <param name="Doubt">Why these are no evidence against the change; null when they are, or when there are none.</param>
+public sealed record HealthOutcome(IReadOnlyList<HealthResult> Failed, string? Doubt)
+{
+    private static readonly CheckId Resolver = CheckId.Unit("systemd-resolved.service");
+
+    /// <summary>The services that run with another process than before.</summary>
+    public IReadOnlyList<CheckId> Restarted { get; init; } = [];
+
+    /// <summary>The services that the owner had stopped and that a boot has started.</summary>
+    public IReadOnlyList<CheckId> StartedByBoot { get; init; } = [];
+
+    /// <summary>The warning about <see cref="StartedByBoot"/>; null when there is none.</summary>
+    public string? Warning =>
+        StartedByBoot is [] ? null : $"the boot has started {Wording.FirstOf([.. StartedByBoot.Select(unit => unit.Name)], 5)}, "
+            + "which had been stopped; disable a service to keep it stopped";
+
+    /// <summary>Names the checks that get a second round later; null when there are none.</summary>
+    public string[]? ListWatched() => Restarted is [] ? null : [.. Restarted.Select(unit => unit.ToString())];
+
+    /// <summary>Sums up findings.</summary>
+    public static HealthOutcome Conclude(IReadOnlyList<Finding> findings) =>
+        new([.. findings.Select(finding => finding.Result)], FindDoubt(findings));
+
+    private static string? FindDoubt(IReadOnlyList<Finding> findings)
+    {
+        var weights = findings.Select(finding => finding.Weight).ToHashSet();
+        if (weights.Contains(Weight.Password))
+        {
+            return "a service waits for a password, and would do so after a rollback too; restart it in a terminal of the guest";
+        }
+
+        if (weights.Contains(Weight.Outside) && findings.All(finding => finding.Id != Resolver))
+        {
+            return "the cause may be outside the guest, such as a name server or DHCP server that does not answer";
+        }
+
+        if (weights.Contains(Weight.Starting))
+        {
+            return "the service runs and may still be starting; raise tries in its protection to wait longer";
+        }
+
+        if (weights.Contains(Weight.StartedByBoot))
+        {
+            return "the boot has started a service that had been stopped, which may be the cause";
+        }
+
+        if (findings is [] || weights.Contains(Weight.Evidence) || weights.Contains(Weight.Unsteady))
+        {
+            return null;
+        }
+
+        return "nothing shows that the update is the cause";
+    }
+}

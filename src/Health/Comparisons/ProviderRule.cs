@@ -1,0 +1,111 @@
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Observations;
+using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Readers;
+
+namespace NannyOrleans.Health.Comparisons;
+
+/// <summary>What is known about a provider when a machine that depends on it has failed its health checks.</summary>
+/// <param name="Provider">The provider, as the server knew it when it sent the job.</param>
+public sealed record ProviderState(Provider Provider)
+{
+    /// <summary>True when an update or reboot of the provider has overlapped with the dependent's own change.</summary>
+    public bool WasChangedMeanwhile { get; init; }
+
+    /// <summary>The provider's results from before the run; null when unknown.</summary>
+    public IReadOnlyList<HealthResult>? Before { get; init; }
+
+    /// <summary>The provider now; null when it could not be observed, for example because it runs on another node.</summary>
+    public MachineObservation? Observed { get; init; }
+}
+
+/// <summary>Decides whether a provider may have caused a machine's failures. If so, they are no evidence against the machine's update.</summary>
+public static class ProviderRule
+{
+    /// <summary>Names the providers that are broken right now, and what fails there; null when none is.</summary>
+    public static string? FindBroken(IReadOnlyList<ProviderState> providers)
+    {
+        var broken = new List<string>();
+        foreach (var state in providers)
+        {
+            if (ListFailures(state) is [_, ..] failures)
+            {
+                broken.Add($"{NameProvider(state)} ({CheckText.Summarize(failures)})");
+            }
+            else if (state.Provider.IsFailing)
+            {
+                broken.Add(NameProvider(state));
+            }
+        }
+
+        var verb = broken.Count is 1 ? "is failing its" : "are failing their";
+        return broken is [] ? null : $"it depends on {PlainText.Of(Wording.FirstOf(broken, 3), 600)}, which {verb} health checks";
+    }
+
+    /// <summary>Says why the failures may be a provider's fault; null when no provider explains them.</summary>
+    public static string? FindDoubt(IReadOnlyList<HealthResult> failed, IReadOnlyList<ProviderState> providers)
+    {
+        if (FindBroken(providers) is { } broken)
+        {
+            return broken;
+        }
+
+        if (NameAll(providers.Where(IsUnsettled)) is { } changing)
+        {
+            return $"it depends on {changing}, which was being changed at the same time";
+        }
+
+        // A database gets no requests, so one that now refuses its clients still passes its own checks.
+        if (failed.All(result => result.IsBadAnswer) && NameAll(providers.Where(IsRestartedBackend)) is { } restarted)
+        {
+            return $"its services are running, and it depends on {restarted}, which was changed in the same run";
+        }
+
+        return null;
+    }
+
+    /// <summary>Names the providers that the same run has changed; null when there are none.</summary>
+    public static string? NameChanged(IReadOnlyList<ProviderState> providers) => NameAll(providers.Where(state => state.Provider.WasChanged));
+
+    // Without a comparison of our own, the server's word decides.
+    private static bool IsUnsettled(ProviderState state) =>
+        state.WasChangedMeanwhile || (state.Provider.IsChanging && (state.Before is null || state.Observed is null));
+
+    private static bool IsRestartedBackend(ProviderState state)
+    {
+        if (state.Provider is not { WasChanged: true, IsBackend: true })
+        {
+            return false;
+        }
+
+        if (state is not { Before: { } before, Observed: { } observed })
+        {
+            return true;
+        }
+
+        var restarted = observed.FindRestarted(before).Select(unit => unit.Id).ToHashSet();
+        return restarted.Any(id => id.Type is CheckType.Container)
+            || observed.Results.Any(port => port is { IsPublic: true, Owner: { } owner, Id.Port: not 22 } && restarted.Contains(owner));
+    }
+
+    private static HealthResult[] ListFailures(ProviderState state)
+    {
+        if (state.Observed is not { } observed || (state.Before is null && observed.Silence is null))
+        {
+            return [];
+        }
+
+        var before = state.Before ?? [];
+        var known = before.Select(old => old.Id).Append(CheckId.Machine).ToHashSet();
+        var findings = new HealthComparison(before, observed, observed.HasBootedSince(before), TimeSpan.FromMinutes(2)).FindRegressions();
+        return [.. findings.Where(finding => known.Contains(finding.Id)).Select(finding => finding.Result)];
+    }
+
+    private static string NameProvider(ProviderState state) => PlainText.Of(state.Provider.Name, 80);
+
+    private static string? NameAll(IEnumerable<ProviderState> providers)
+    {
+        string[] names = [.. providers.Select(NameProvider)];
+        return names is [] ? null : Wording.FirstOf(names, 3);
+    }
+}

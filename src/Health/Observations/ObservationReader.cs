@@ -1,0 +1,122 @@
+using System.Net;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Readers;
+
+namespace NannyOrleans.Health.Observations;
+
+/// <summary>Turns the output of <c>observe.sh</c> into an observation. The machine is not trusted, so all lists and texts are bounded.</summary>
+public static class ObservationReader
+{
+    private const int MostResults = 1500;
+    private const int MostNetworkResults = 100;
+    private const int MostSiteNames = 128;
+
+    /// <summary>Reads an observation.</summary>
+    /// <param name="facts">The script's output.</param>
+    /// <param name="commands">The owner's commands, which the script names by their position.</param>
+    public static MachineObservation Read(FactSheet facts, IReadOnlyList<Probe> commands)
+    {
+        var units = UnitReader.Read(facts);
+        var processes = facts.Find("@process").Select(ProcessState.Parse).OfType<ProcessState>().ToList();
+        var sockets = facts.Find("@socket").Select(Listener.ParseSocket);
+        var published = facts.Find("@published").Select(Listener.ParsePublished);
+        Listener[] listeners = [.. sockets.Concat(published).OfType<Listener>().OrderBy(listener => listener.Port).Take(MostResults)];
+
+        var results = facts.Rows.Select(row => ReadResult(row, commands)).OfType<HealthResult>().ToList();
+        results.AddRange(ReadNetwork(facts));
+        var ofUnits = units.Values.Select(unit => unit.ToResult()).OfType<HealthResult>();
+        results.AddRange(ofUnits.OrderBy(result => result.Id.ToString(), StringComparer.Ordinal));
+        results.AddRange(new PortReader(facts, units, processes, listeners).Read());
+        return new([.. results.DistinctBy(result => result.Id).Take(MostResults)])
+        {
+            Units = units,
+            Processes = processes,
+            Listeners = listeners,
+            Load = MachineLoad.Parse(facts.Find("@clock").FirstOrDefault(), facts.Find("@work").Take(MostResults)),
+            Addresses = [.. facts.Find("@address").Select(ReadAddress).OfType<IPAddress>().Take(MostNetworkResults)],
+            Names = ReadNames(facts),
+            IsFirewallKnown = facts.Has("@firewall-read"),
+        };
+    }
+
+    /// <summary>True for a host name that can be put into a request as it is.</summary>
+    public static bool IsHostName(string name) =>
+        name.Length is > 0 and <= 200 && Array.TrueForAll(name.Split('.'), IsLabel) && !IPAddress.TryParse(name, out _);
+
+    private static bool IsLabel(string label) =>
+        label.Length is > 0 and < 64 && char.IsAsciiLetterOrDigit(label[0])
+        && label.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-');
+
+    private static HealthResult? ReadResult(string[] row, IReadOnlyList<Probe> commands)
+    {
+        switch (row)
+        {
+            case ["@boot", var boot]:
+                return new(CheckId.Boot) { Run = PlainText.Of(boot, 60) };
+            case ["@route", var origin]:
+                return new(CheckId.DefaultRoute) { Kind = origin is "dhcp" ? ProbeKind.Outside : null };
+            case ["@engine", var silence, var run]:
+                return new(CheckId.Docker, ReadFailure(silence)) { Run = PlainText.Of(run, 32) };
+            case ["@dns", var unresolved, var settings, var server]:
+                // 127.0.0.53 is systemd-resolved, which only passes queries on.
+                var isOwn = server is "::1" || (server.StartsWith("127.", StringComparison.Ordinal) && server is not "127.0.0.53");
+                ProbeKind? kind = isOwn ? null : ProbeKind.Outside;
+                return new(CheckId.NameResolution, ReadFailure(unresolved)) { Kind = kind, Run = PlainText.Of(settings, 32) };
+        }
+
+        if (row[0].StartsWith('@'))
+        {
+            return null;
+        }
+
+        var name = PlainText.Of(row[0], 100);
+        if (FactSheet.ReadNumber(row[0]) is >= 0 and var position && position < commands.Count)
+        {
+            name = commands[(int)position].ToString();
+        }
+
+        return new(CheckText.ReadId(name), ReadFailure(string.Join(' ', row[1..])));
+    }
+
+    private static CheckFailure? ReadFailure(string text) =>
+        string.IsNullOrWhiteSpace(text) ? null : CheckText.ReadFailure(PlainText.Of(text.Trim(), 200));
+
+    private static IEnumerable<HealthResult> ReadNetwork(FactSheet facts)
+    {
+        var addresses = facts.Find("@address").Where(fields => fields is [_, "static"]).Select(ReadAddress).OfType<IPAddress>();
+        foreach (var address in addresses.Take(MostNetworkResults))
+        {
+            yield return new(new(CheckType.Address, $"{address}"));
+        }
+
+        foreach (var network in facts.FindNames("@static-route").Take(MostNetworkResults))
+        {
+            yield return new(new(CheckType.Route, PlainText.Of(network, 60)));
+        }
+
+        // nftables and the legacy iptables can each have a chain of the same name.
+        var chains = facts.Find("@firewall").Where(fields => fields.Length >= 2).GroupBy(fields => PlainText.Of(fields[0], 80));
+        foreach (var chain in chains.Take(MostNetworkResults))
+        {
+            var rules = chain.Take(2).Sum(fields => (int)Math.Clamp(FactSheet.ReadNumber(fields[1]) ?? 0, 0, 1_000_000));
+            yield return new(new(CheckType.FirewallChain, chain.Key)) { Rules = rules };
+        }
+    }
+
+    private static IPAddress? ReadAddress(string[] fields) => fields is [var text, ..] && IPAddress.TryParse(text, out var address) ? address : null;
+
+    private static ServedNames ReadNames(FactSheet facts)
+    {
+        return new()
+        {
+            Sites = [.. FindHostNames("@site-name").Order(StringComparer.Ordinal).Take(MostSiteNames)],
+            HasRemoteBackends = facts.Has("@remote-backend"),
+            Lookups = [.. FindHostNames("@lookup").Take(2)],
+            Forwarder = facts.Find("@forwarder").Select(ReadAddress).FirstOrDefault(address => address is not null),
+        };
+
+        IEnumerable<string> FindHostNames(string mark) =>
+            facts.FindNames(mark).Select(name => name.TrimEnd('.').ToLowerInvariant()).Where(IsHostName).Except(["localhost"]);
+    }
+}
