@@ -64,7 +64,7 @@ build_agent() {
         echo "Without clang and zlib1g-dev the agent is not built as a native binary; it runs on the .NET runtime here."
         quiet_build build src/Agent
         agent=(dotnet src/Agent/bin/Release/net10.0/nannyagent.dll)
-    elif [[ ! -x ${agent[0]} || -n $(find src/Agent src/Health src/Scripts src/Protocol src/Readers Directory.* -newer "${agent[0]}" -not -path '*/bin/*' -not -path '*/obj/*' -type f -print -quit) ]]; then
+    elif [[ ! -x ${agent[0]} || -n $(find src/{Agent,Health,Scripts,Protocol,Readers} Directory.* -newer "${agent[0]}" -not -path '*/bin/*' -not -path '*/obj/*' -type f -print -quit) ]]; then
         publish_built Agent
         touch "${agent[0]}"
     fi

@@ -8,7 +8,9 @@ namespace NannyOrleans.Readers;
 /// </summary>
 public static class PlainText
 {
-    /// <summary>One line of at most <paramref name="longest"/> characters; blanks for line ends and tabs, U+FFFD for other controls.</summary>
+    /// <summary>
+    /// One line of at most <paramref name="longest"/> characters; blanks for line ends and tabs, U+FFFD for other controls.
+    /// </summary>
     public static string Of(string text, int longest = 400)
     {
         var cut = text.Length > longest;

@@ -162,7 +162,11 @@ observe_boot() {
 is_enabled() { [ "$(timeout 30 systemctl is-enabled "$1")" = enabled ]; }
 
 # Programs are left out, because they are large and mention too much.
-list_files() { while read -r file; do if [ -f "$file" ] && [ "$(head -c 4 "$file" | tr -d '\177\0')" != ELF ]; then echo "$file"; fi; done; }
+list_files() {
+    while read -r file; do
+        if [ -f "$file" ] && [ "$(head -c 4 "$file" | tr -d '\177\0')" != ELF ]; then echo "$file"; fi
+    done
+}
 
 list_boot_commands() {
     [ -s "$notes.lasting" ] || return 0

@@ -89,7 +89,8 @@ observe_addresses() {
         protocol == "static" || (protocol == "" && (origin == "own" || device != uplink)) { print "@static-route\t" $1 }'
 }
 
-# Prints each chain with its number of rules. Rules that engines, VPNs and intrusion blockers manage change all the time, so they don't count.
+# Prints each chain with its number of rules. Rules that engines, VPNs and intrusion blockers manage change all the time, so they
+# don't count.
 observe_firewall() {
     rules='' is_read=''
     if command -v nft >/dev/null; then
@@ -381,7 +382,8 @@ observe_web_servers() {
     done | awk '!seen[$1, $2]++ && ++count <= 8 { print $1, $NF }' | while read -r program root; do
         case $program in
             nginx | openresty | angie) read_settings "$root/etc/$program" "$root/data/nginx" "$root/config/nginx" ;;
-            apache2 | httpd) read_settings "$root/etc/apache2" "$root/etc/httpd/conf" "$root/etc/httpd/conf.d" "$root/usr/local/apache2/conf" ;;
+            apache2) read_settings "$root/etc/apache2" ;;
+            httpd) read_settings "$root/etc/apache2" "$root/etc/httpd/conf" "$root/etc/httpd/conf.d" "$root/usr/local/apache2/conf" ;;
             caddy) read_settings "$root/etc/caddy" | sed 's/^[^ \t(].*{[ \t]*$/caddy-sites &/' ;;
             *) read_settings "$root/etc/$program" "$root/usr/local/etc/$program" ;;
         esac
@@ -399,14 +401,16 @@ print_site_names() {
             rest = $0
             while (match(rest, /Host\(`[^`]*/)) { report(substr(rest, RSTART + 6, RLENGTH - 6)); rest = substr(rest, RSTART + RLENGTH) }
             gsub(/["\047]/, "")
-            if (match($0, /HTTP\[host\][ \t]*==[ \t]*[^ \t{]+/)) { name = substr($0, RSTART, RLENGTH); sub(/.*[= \t]/, "", name); report(name) }
+            if (match($0, /HTTP\[host\][ \t]*==[ \t]*[^ \t{]+/)) {
+                name = substr($0, RSTART, RLENGTH); sub(/.*[= \t]/, "", name); report(name)
+            }
             many = split($0, statements, /[;{}]/)
             for (at = 1; at <= many; at++) {
                 text = statements[at]; sub(/^[ \t]+/, "", text)
                 if (sub(/^(server_name|[Ss]erver(Name|Alias|name|alias)|caddy-sites)[ \t]/, "", text)) report_words(text)
                 else if (sub(/.*(hdr(_dom)?\([Hh]ost\)|ssl_fc_sni|req[._]ssl_sni)( +-[im]( +(str|dom))?)* /, "", text)) report_words(text)
-                else if (text ~ /^(proxy_pass|ProxyPass|reverse_proxy|server|- url:|url *=)[ \t]+[^ \t]/ && text !~ /localhost|127[.]0|unix:|::1/) {
-                    if (!has_remote++) print "@remote-backend"
+                else if (text ~ /^(proxy_pass|ProxyPass|reverse_proxy|server|- url:|url *=)[ \t]+[^ \t]/) {
+                    if (text !~ /localhost|127[.]0|unix:|::1/ && !has_remote++) print "@remote-backend"
                 }
             }
         }'

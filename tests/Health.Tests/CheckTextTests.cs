@@ -20,7 +20,8 @@ public sealed class CheckTextTests
     [InlineData("DNS", "mirror.example is not resolved", CheckType.NameResolution, FailureType.Other)]
     [InlineData("http://localhost/ with 'ok'", "status 503", CheckType.Other, FailureType.HttpStatus)]
     [InlineData("command grep 'tcp port 80' /x", "exit code 1", CheckType.Other, FailureType.Other)]
-    public void A_released_result_is_read_with_its_types_and_printed_as_it_was(string name, string problem, CheckType type, FailureType failure)
+    public void A_released_result_is_read_with_its_types_and_printed_as_it_was(
+        string name, string problem, CheckType type, FailureType failure)
     {
         var released = new ProbeResult(name, problem) { Kind = ProbeKind.Picked, Owner = "process node", Run = "1/2" };
         var typed = released.ToCheck();
@@ -32,7 +33,8 @@ public sealed class CheckTextTests
     [Fact]
     public void Any_text_survives_reading_and_printing()
     {
-        string[] words = ["site", "on", "port", "tcp", "unit", "status", "failed:", "80", "080", "-1", "99999999999", "", "gone", "of", "start"];
+        string[] words =
+            ["site", "on", "port", "tcp", "unit", "status", "failed:", "80", "080", "-1", "99999999999", "", "gone", "of", "start"];
         var random = new Random(1);
         for (var round = 0; round < 20_000; round++)
         {
@@ -61,7 +63,8 @@ public sealed class CheckTextTests
     [Fact]
     public void An_older_agent_gets_only_the_results_that_it_can_repeat()
     {
-        var before = Look("@boot\t1\nsite on port 80\nsite wiki.lan on port 80\n@static-route\t10.8.0.0/24\n" + Unit() + Unit(id: "ann/sync.service"));
+        var before = Look(
+            "@boot\t1\nsite on port 80\nsite wiki.lan on port 80\n@static-route\t10.8.0.0/24\n" + Unit() + Unit(id: "ann/sync.service"));
 
         var order = OlderAgents.RemoveUnknownChecks(new(new(), "admin") { Before = before.Results.ToProbes() });
 
@@ -75,7 +78,8 @@ public sealed class CheckTextTests
 
         var coverage = HealthCoverage.Describe(before);
 
-        Assert.Equal(["Services are running: shop", "Ports are open: 80, 5432", "Sites answer: the default site on port 80"], coverage.Checked);
+        Assert.Equal(
+            ["Services are running: shop", "Ports are open: 80, 5432", "Sites answer: the default site on port 80"], coverage.Checked);
         Assert.Contains("Whether these ports answer correctly, because they get no requests: 5432", coverage.NotChecked);
         Assert.Contains("Named sites, because only the default site was found: port 80", coverage.NotChecked);
         Assert.Contains("Checks that were already failing: unit old.service", coverage.NotChecked);

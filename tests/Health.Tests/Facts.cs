@@ -5,7 +5,8 @@ namespace NannyOrleans.Health.Tests;
 /// <summary>Rows as <c>observe.sh</c> prints them.</summary>
 internal static class Facts
 {
-    public static MachineObservation Look(string rows) => ObservationReader.Read(FactSheet.Parse($"guest\n@range\t20000\t30000\n{rows}end\n"), []);
+    public static MachineObservation Look(string rows) =>
+        ObservationReader.Read(FactSheet.Parse($"guest\n@range\t20000\t30000\n{rows}end\n"), []);
 
     public static string Container(
         string status = "running",
@@ -24,7 +25,8 @@ internal static class Facts
     public static string Port(int port, string unit = "shop.service", int holder = 1) =>
         $"@port\ttcp\t{port:X4}\tshop\t0::/system.slice/{unit}\t{holder}\n";
 
-    public static string Socket(int port, string address = "00000000", string flag = "") => $"@socket\ttcp\t{address}\t{port:X4}\tshop\t{flag}\n";
+    public static string Socket(int port, string address = "00000000", string flag = "") =>
+        $"@socket\ttcp\t{address}\t{port:X4}\tshop\t{flag}\n";
 
     // A process outside all units. It began at the tick of its pid.
     public static string Node(int pid, params int[] ports) =>

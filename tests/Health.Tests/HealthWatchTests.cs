@@ -56,7 +56,7 @@ public sealed class HealthWatchTests
         { "its container has not opened its port", Docker + Site, Engine + Container() + Publishes(listens: 0) + BadSite, "doubt" },
         { "its container has opened it", Docker + Site, Engine + Container() + Publishes(listens: 1) + BadSite, "evidence" },
         { "its container no longer publishes it", Docker + Site, Engine + Container(), "evidence" },
-        { "its port moves to localhost", Old + Socket(8080), Unit() + Node(7) + Port(8080, holder: 7) + Socket(8080, "0100007F"), "evidence" },
+        { "it moves to localhost", Old + Socket(8080), Unit() + Node(7) + Port(8080, holder: 7) + Socket(8080, "0100007F"), "evidence" },
         { "it was on localhost before", Old + Socket(8080, "0100007F"), Unit() + Port(8080) + Socket(8080, "0100007F"), "well" },
         { "it stops accepting", Old + Socket(8080), Unit() + Node(7) + Port(8080, holder: 7) + Socket(8080, flag: "backlog"), "evidence" },
         { "its old process stops accepting", Old + Socket(8080), Old + Socket(8080, flag: "backlog"), "doubt" },
@@ -197,7 +197,8 @@ public sealed class HealthWatchTests
     [Fact]
     public void A_service_whose_process_ends_during_each_look_is_not_taken_for_an_old_one()
     {
-        Assert.Equal("evidence", Verdict(Watch(Old, seconds => Unit(run: $"new{seconds}", restarts: seconds, age: null) + Port(8080)).Outcome));
+        Assert.Equal(
+            "evidence", Verdict(Watch(Old, seconds => Unit(run: $"new{seconds}", restarts: seconds, age: null) + Port(8080)).Outcome));
         Assert.NotEmpty(Later([Shop], isWorse: false, Unit(restarts: 40, age: null) + Port(8080)).Failed);
     }
 
@@ -208,7 +209,7 @@ public sealed class HealthWatchTests
         Assert.Equal((101, "well"), (seconds, Verdict(outcome)));
         Assert.Equal(["container shop-web-1"], outcome.ListWatched()!);
 
-        var order = new ProtectionOrder(new(), "admin") { Before = Look(Docker).Results.ToProbes(), Look = new(outcome.ListWatched()!, IsWorse: false) };
+        var order = FollowUp(Docker, outcome.ListWatched()!, isWorse: false);
         var later = new FollowUpComparison(order).Judge(Look(Engine + Container(health: "unhealthy")));
         Assert.Equal("container shop-web-1 is unhealthy", CheckText.Summarize(later.Failed));
     }
@@ -250,7 +251,7 @@ public sealed class HealthWatchTests
     [Fact]
     public void In_the_second_round_a_site_blames_the_update_only_beside_other_evidence()
     {
-        var order = new ProtectionOrder(new(), "admin") { Before = Look(Old + Site).Results.ToProbes(), Look = new([Shop], IsWorse: false) };
+        var order = FollowUp(Old + Site, [Shop], isWorse: false);
         Assert.Equal("doubt", Verdict(new FollowUpComparison(order).Judge(Look(Old + BadSite))));
         Assert.Equal("evidence", Verdict(new FollowUpComparison(order).Judge(Look(Unit("failed") + BadSite))));
     }
@@ -279,7 +280,7 @@ public sealed class HealthWatchTests
     [InlineData("IPv4 forwarding\n", "", "IPv4 forwarding is off")]
     public void The_second_look_asks_as_a_user_does_whichever_service_was_restarted(string before, string after, string message)
     {
-        var order = new ProtectionOrder(new(), "admin") { Before = Look(Old + before).Results.ToProbes(), Look = new([Shop], IsWorse: false) };
+        var order = FollowUp(Old + before, [Shop], isWorse: false);
         Assert.Equal(message, CheckText.Summarize(new FollowUpComparison(order).Judge(Look(Old + after)).Failed));
         Assert.Empty(new FollowUpComparison(order).Judge(Look(Old + before)).Failed);
     }
@@ -295,7 +296,8 @@ public sealed class HealthWatchTests
     public void After_a_boot_a_first_boot_unit_is_not_missed()
     {
         var before = Unit(id: "keys.service", type: "oneshot", remains: "yes") + Unit(id: "setup.service");
-        var after = Unit("inactive", id: "keys.service", type: "oneshot", remains: "yes") + Unit("inactive", id: "setup.service", skipped: 1);
+        var after =
+            Unit("inactive", id: "keys.service", type: "oneshot", remains: "yes") + Unit("inactive", id: "setup.service", skipped: 1);
         Assert.Equal((2, "well"), Summary(Watch(before, _ => after, boots: true)));
     }
 
@@ -318,7 +320,7 @@ public sealed class HealthWatchTests
             CheckText.Summarize(failed));
         Assert.Empty(Watch(Unit().Replace("enabled", "static", StringComparison.Ordinal), _ => string.Empty, boots: true).Outcome.Failed);
 
-        var later = new ProtectionOrder(new(), "admin") { Before = Look(byHand + "@boot\t1\n").Results.ToProbes(), Look = new([$"{failed[0].Id}"], IsWorse: true) };
+        var later = FollowUp(byHand + "@boot\t1\n", [$"{failed[0].Id}"], isWorse: true);
         Assert.NotEmpty(new FollowUpComparison(later).Judge(Look("@boot\t2\n")).Failed);
         Assert.Empty(new FollowUpComparison(later).Judge(Look(byHand + "@boot\t2\n")).Failed);
     }
@@ -365,11 +367,15 @@ public sealed class HealthWatchTests
     }
 
     private static HealthOutcome Later(IReadOnlyList<string> probes, bool isWorse, string now) =>
-        new FollowUpComparison(new(new(), "admin") { Before = Look(Old).Results.ToProbes(), Look = new(probes, isWorse) }).Judge(Look(now));
+        new FollowUpComparison(FollowUp(Old, probes, isWorse)).Judge(Look(now));
+
+    private static ProtectionOrder FollowUp(string before, IReadOnlyList<string> checks, bool isWorse) =>
+        new(new(), "admin") { Before = Look(before).Results.ToProbes(), Look = new(checks, isWorse) };
 
     private static string Nat(int rules) => $"@firewall-read\n@firewall\tip nat POSTROUTING\t{rules}\tnat\n";
 
-    private static string Named(string ofWiki, string ofShop) => $"site wiki.lan on port 443\t{ofWiki}\nsite shop.lan on port 443\t{ofShop}\n";
+    private static string Named(string ofWiki, string ofShop) =>
+        $"site wiki.lan on port 443\t{ofWiki}\nsite shop.lan on port 443\t{ofShop}\n";
 
     private static (int, string) Summary((int Seconds, HealthOutcome Outcome) watched) => (watched.Seconds, Verdict(watched.Outcome));
 

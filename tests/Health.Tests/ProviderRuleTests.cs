@@ -27,14 +27,17 @@ public sealed class ProviderRuleTests
 
     [Fact]
     public void A_provider_that_has_crashed_since_its_own_checks_passed_is_named() => Assert.StartsWith(
-        "it depends on db (shop.service failed: exit-code;", ProviderRule.FindDoubt([FailedUnit], [Observe(Updated, Unit("failed", "exit-code"))]));
+        "it depends on db (shop.service failed: exit-code;",
+        ProviderRule.FindDoubt([FailedUnit], [Observe(Updated, Unit("failed", "exit-code"))]));
 
     [Fact]
     public void A_failure_while_a_provider_is_changed_or_marked_is_no_evidence()
     {
-        Assert.Contains("db, which was being changed", ProviderRule.FindDoubt([FailedUnit], [new(Database) { WasChangedMeanwhile = true }]));
+        Assert.Contains(
+            "db, which was being changed", ProviderRule.FindDoubt([FailedUnit], [new(Database) { WasChangedMeanwhile = true }]));
         Assert.Contains("db, which was being changed", ProviderRule.FindDoubt([FailedUnit], [new(Updated)])); // it runs on another node
-        Assert.Contains("db, which is failing", ProviderRule.FindDoubt([FailedUnit], [Observe(Database with { IsFailing = true }, Running)]));
+        Assert.Contains(
+            "db, which is failing", ProviderRule.FindDoubt([FailedUnit], [Observe(Database with { IsFailing = true }, Running)]));
     }
 
     [Fact]
@@ -47,7 +50,8 @@ public sealed class ProviderRuleTests
     public void A_bad_answer_after_a_run_restarts_the_service_that_has_lost_its_connection(string clients, string service)
     {
         var machine = Unit() + Port(80) + Unit(id: "worker.service");
-        Assert.Equal([service], RunComparison.ChooseRestarts([BadSite], Look(machine + "@client\tworker.service\n").Results, Look(machine + clients)));
+        var before = Look(machine + "@client\tworker.service\n").Results;
+        Assert.Equal([service], RunComparison.ChooseRestarts([BadSite], before, Look(machine + clients)));
     }
 
     [Theory]
@@ -60,5 +64,6 @@ public sealed class ProviderRuleTests
         Assert.Equal(isStarted, RunComparison.ChooseRestarts([FailedUnit], [], now) is ["app"]);
     }
 
-    private static ProviderState Observe(Provider provider, string now) => new(provider) { Before = Look(Running).Results, Observed = Look(now) };
+    private static ProviderState Observe(Provider provider, string now) =>
+        new(provider) { Before = Look(Running).Results, Observed = Look(now) };
 }

@@ -106,7 +106,8 @@ public sealed class RebootSafetyTests
         Assert.Equal(expected.Length, lines.Length);
 
         await machine.Succeed("""
-            echo 'wg-quick apache2 crashed paused-*' >>/etc/nanny-restart; echo 'iptables -t nat -A POSTROUTING -j MASQUERADE' >/etc/rc.local
+            echo 'wg-quick apache2 crashed paused-*' >>/etc/nanny-restart
+            echo 'iptables -t nat -A POSTROUTING -j MASQUERADE' >/etc/rc.local
             """);
         Assert.Empty(await Check(machine));
     }

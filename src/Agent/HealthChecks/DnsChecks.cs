@@ -5,7 +5,9 @@ using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.HealthChecks;
 
-/// <summary>Queries a machine's own DNS server. A failure that another server may have caused is marked as <see cref="ProbeKind.Outside"/>.</summary>
+/// <summary>
+/// Queries a machine's own DNS server. A failure that another server may have caused is marked as <see cref="ProbeKind.Outside"/>.
+/// </summary>
 /// <param name="network">The way to the server.</param>
 /// <param name="findForwarder">Finds the way from the machine to its forwarder; null when that must not be queried.</param>
 /// <param name="port">The port of both.</param>
@@ -28,7 +30,12 @@ internal sealed class DnsChecks(
         {
             // A name that isn't cached yet may take longer than the first query waits.
             var found = await LookUp(query.Id.Name) ?? await LookUp(query.Id.Name);
-            return found is { HasAnswer: true } ? query with { Run = found.IsAuthoritative ? Own : $"{Relayed} {forwarder}".TrimEnd() } : null;
+            if (found is not { HasAnswer: true })
+            {
+                return null;
+            }
+
+            return query with { Run = found.IsAuthoritative ? Own : $"{Relayed} {forwarder}".TrimEnd() };
         }
 
         var reply = await LookUp(Localhost);

@@ -27,7 +27,8 @@ internal static class DnsQuery
     public static Task<DnsReply?> AskStatus(MachineNetwork network, int port, TimeSpan timeout, CancellationToken stopping) =>
         Send(network, port, StatusOpcode, "localhost", timeout, stopping);
 
-    private static async Task<DnsReply?> Send(MachineNetwork network, int port, byte flags, string name, TimeSpan timeout, CancellationToken stopping)
+    private static async Task<DnsReply?> Send(
+        MachineNetwork network, int port, byte flags, string name, TimeSpan timeout, CancellationToken stopping)
     {
         const int HeaderLength = 12, IsReply = 0x80, IsAuthoritative = 0x04;
         var labels = name.Split('.').SelectMany(label => Encoding.ASCII.GetBytes(label).Prepend((byte)label.Length));

@@ -21,7 +21,8 @@ internal sealed class GuestActivity(TimeProvider clock)
     {
         lock (gate)
         {
-            foreach (var stale in guests.Where(known => known.Value.Changes is 0 && at - known.Value.CheckedAt > BaselineLifetime).ToArray())
+            var idle = guests.Where(known => known.Value.Changes is 0 && at - known.Value.CheckedAt > BaselineLifetime);
+            foreach (var stale in idle.ToArray())
             {
                 guests.Remove(stale.Key);
             }
@@ -41,7 +42,8 @@ internal sealed class GuestActivity(TimeProvider clock)
     {
         lock (gate)
         {
-            return guests.TryGetValue(vmid, out var guest) && clock.GetUtcNow() - guest.BaselineAt < BaselineLifetime ? guest.Baseline : null;
+            var guest = guests.GetValueOrDefault(vmid);
+            return clock.GetUtcNow() - guest?.BaselineAt < BaselineLifetime ? guest!.Baseline : null;
         }
     }
 

@@ -42,7 +42,10 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
     /// <param name="only">The checks that count; null for all.</param>
     /// <param name="removed">The units that a release upgrade has removed.</param>
     public async Task<HealthOutcome> CheckAfter(
-        IReadOnlyList<ProbeResult> before, bool isBooting = false, IReadOnlySet<CheckId>? only = null, IReadOnlyList<CheckId>? removed = null)
+        IReadOnlyList<ProbeResult> before,
+        bool isBooting = false,
+        IReadOnlySet<CheckId>? only = null,
+        IReadOnlyList<CheckId>? removed = null)
     {
         var results = before.ToChecks();
         var outcome = await Watch(results, CreateWatch());
@@ -53,11 +56,18 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
 
         return outcome;
 
-        HealthWatch CreateWatch() =>
-            new(results, order.Policy) { IsBooting = isBooting, IsSeenFromOutside = order.FromOutside, Only = only, Removed = removed ?? [] };
+        HealthWatch CreateWatch() => new(results, order.Policy)
+        {
+            IsBooting = isBooting,
+            IsSeenFromOutside = order.FromOutside,
+            Only = only,
+            Removed = removed ?? [],
+        };
     }
 
-    /// <summary>Runs the order's follow-up check. A machine that was healthy gets a few tries, because somebody may be restarting a service.</summary>
+    /// <summary>
+    /// Runs the order's follow-up check. A machine that was healthy gets a few tries, because somebody may be restarting a service.
+    /// </summary>
     public async Task<HealthOutcome> CheckLater()
     {
         var comparison = new FollowUpComparison(order);
@@ -103,9 +113,14 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
     public async Task<string> FindRemovedUnits(IReadOnlyList<ProbeResult> before)
     {
         var candidates = RemovedUnits.ListCandidates(before.ToChecks());
+        if (candidates is [])
+        {
+            return string.Empty;
+        }
+
         try
         {
-            var output = candidates is [] ? "" : await Observer.RunInside(HealthScripts.ListRemovedUnits(candidates.Select(unit => unit.Name)), 120);
+            var output = await Observer.RunInside(HealthScripts.ListRemovedUnits(candidates.Select(unit => unit.Name)), seconds: 120);
             return string.Join('\n', candidates.IntersectBy(output.Split('\n'), unit => unit.Name));
         }
         catch (StepException)
@@ -115,7 +130,8 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
     }
 
     /// <summary>Reads what <see cref="FindRemovedUnits"/> has written.</summary>
-    public static CheckId[] ReadRemovedUnits(string lines) => [.. lines.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(CheckText.ReadId)];
+    public static CheckId[] ReadRemovedUnits(string lines) =>
+        [.. lines.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(CheckText.ReadId)];
 
     /// <summary>Notes in the machine that these services don't come back by themselves, for <c>service-kinds.sh</c>.</summary>
     public async Task NeverRestartAgain(IReadOnlyList<string> services)

@@ -4,7 +4,9 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.HealthChecks;
 
-/// <summary>Builds the commands that run the agent's own scripts inside a machine. The fourth word names the script in a process list.</summary>
+/// <summary>
+/// Builds the commands that run the agent's own scripts inside a machine. The fourth word names the script in a process list.
+/// </summary>
 internal static class HealthScripts
 {
     private static readonly string[] ServiceRules = ["services.sh", "service-kinds.sh"];
@@ -17,8 +19,11 @@ internal static class HealthScripts
     }
 
     /// <summary>Lists the facts that decide about an unattended reboot.</summary>
-    public static string[] ObserveReboot(bool isContainer) =>
-        Build([.. ServiceRules, "observe.sh", "observe-reboot.sh"], "observe_reboot", "restart-check", [isContainer ? "container" : "machine"]);
+    public static string[] ObserveReboot(bool isContainer)
+    {
+        var kind = isContainer ? "container" : "machine";
+        return Build([.. ServiceRules, "observe.sh", "observe-reboot.sh"], "observe_reboot", "restart-check", [kind]);
+    }
 
     /// <summary>Prints those of the units that no longer exist.</summary>
     public static string[] ListRemovedUnits(IEnumerable<string> units) => Build(["observe.sh"], "list_removed_units", "dropped", units);

@@ -89,7 +89,8 @@ internal sealed class MachineObserver(Host host, PveGuest? guest, ProtectionOrde
             var running = await guest.Process();
             if (running.First is null)
             {
-                return MachineObservation.CreateSilent(new(running.Status is GuestStatus.Stopped ? FailureType.Stopped : FailureType.StateUnknown));
+                var failure = running.Status is GuestStatus.Stopped ? FailureType.Stopped : FailureType.StateUnknown;
+                return MachineObservation.CreateSilent(new(failure));
             }
 
             if (file.Type is GuestType.Qemu)
@@ -109,7 +110,8 @@ internal sealed class MachineObserver(Host host, PveGuest? guest, ProtectionOrde
             observed = observed with { Results = VmAddress.Note(observed.Results, vmAddress) };
         }
 
-        var network = new MachineNetwork(vmAddresses ?? [IPAddress.Loopback, IPAddress.IPv6Loopback, .. ParseRoutable(order.Address)], process);
+        var network =
+            new MachineNetwork(vmAddresses ?? [IPAddress.Loopback, IPAddress.IPv6Loopback, .. ParseRoutable(order.Address)], process);
         var owners = Task.WhenAll(configured.Where(probe => probe.Command is null).Select(probe => network.Run(probe, stopping)));
         var requests = SendRequests(new ClientChecks(observed, order.Policy, process, vmAddresses, stopping), before);
         await Task.WhenAll(owners, requests);

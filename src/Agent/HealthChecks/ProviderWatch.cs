@@ -14,7 +14,8 @@ internal sealed class ProviderWatch(PveGuest? guest, ProtectionOrder order, Gues
     private const int MostObserved = 10;
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
 
-    private readonly Provider[] providers = [.. (order.Providers ?? []).Where(provider => provider.Vmid != guest?.Vmid).Take(Provider.MaxCount)];
+    private readonly Provider[] providers =
+        [.. (order.Providers ?? []).Where(provider => provider.Vmid != guest?.Vmid).Take(Provider.MaxCount)];
 
     /// <summary>Waits for the changes of providers that overlap with the guest's own. Returns false when there were none.</summary>
     public async Task<bool> WaitForChanges()
@@ -24,7 +25,8 @@ internal sealed class ProviderWatch(PveGuest? guest, ProtectionOrder order, Gues
             return false;
         }
 
-        await guest!.Node.Until(() => Task.FromResult(!Array.Exists(providers, provider => activity!.IsChanging(provider.Vmid))), LongestWait);
+        await guest!.Node.Until(
+            () => Task.FromResult(!Array.Exists(providers, provider => activity!.IsChanging(provider.Vmid))), LongestWait);
         return true;
     }
 
@@ -41,7 +43,8 @@ internal sealed class ProviderWatch(PveGuest? guest, ProtectionOrder order, Gues
             var mayObserve = states.Count(earlier => earlier.Observed is not null) < MostObserved;
             if (mayObserve && activity?.FindBaseline(provider.Vmid) is { } before && await IsHere(provider))
             {
-                state = state with { Before = [.. before.Where(old => old.Id.Type is not CheckType.Other)], Observed = await Observe(provider, before) };
+                HealthResult[] builtIn = [.. before.Where(old => old.Id.Type is not CheckType.Other)];
+                state = state with { Before = builtIn, Observed = await Observe(provider, builtIn) };
             }
 
             states.Add(state);
@@ -50,7 +53,8 @@ internal sealed class ProviderWatch(PveGuest? guest, ProtectionOrder order, Gues
         return states;
     }
 
-    private bool WasChangedMeanwhile(Provider provider) => guest is not null && activity?.WasChangedSinceCheck(provider.Vmid, guest.Vmid) is true;
+    private bool WasChangedMeanwhile(Provider provider) =>
+        guest is not null && activity?.WasChangedSinceCheck(provider.Vmid, guest.Vmid) is true;
 
     private async Task<bool> IsHere(Provider provider)
     {

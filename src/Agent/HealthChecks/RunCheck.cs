@@ -89,8 +89,12 @@ internal sealed class RunCheck(PveGuest? guest, HealthChecker checker, Protectio
         {
             var reason = changed is null ? "during the run" : $"after {changed} had been changed";
             var warning = restarted is [] ? null : $"restarted {string.Join(", ", restarted)}, which had stopped working {reason}";
-            string[] watched = order.Policy.LookAgainSeconds is 0 ? [] : [.. restarted.Select(name => $"{CheckId.ServiceStart(name).Subject}")];
-            entry.Finish(JobOutcome.Succeeded, null, warning: warning, evidence: evidence with { Watched = watched is [] ? null : watched });
+            if (restarted is not [] && order.Policy.LookAgainSeconds is not 0)
+            {
+                evidence = evidence with { Watched = [.. restarted.Select(name => $"{CheckId.ServiceStart(name).Subject}")] };
+            }
+
+            entry.Finish(JobOutcome.Succeeded, null, warning: warning, evidence: evidence);
             return;
         }
 
@@ -109,7 +113,8 @@ internal sealed class RunCheck(PveGuest? guest, HealthChecker checker, Protectio
             sentences.Add($"Restarting {string.Join(", ", restarted)} did not help.");
         }
 
-        sentences.AddRange(rows.Where(row => row is ["left", _, _]).Select(row => PlainText.Of($"Not restarted: {row[1]} ({row[2]}).", 200)));
+        var spared = rows.Where(row => row is ["left", _, _]);
+        sentences.AddRange(spared.Select(row => PlainText.Of($"Not restarted: {row[1]} ({row[2]}).", 200)));
         entry.Finish(JobOutcome.Failed, string.Join(' ', sentences), code: JobCode.WorseAfterRun, evidence: evidence);
     }
 }

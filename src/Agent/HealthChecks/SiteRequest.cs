@@ -92,7 +92,8 @@ internal sealed record SiteRequest(Uri Url, SiteReply Reply, int Status = 0)
     private static async Task<SiteRequest> Exchange(Stream stream, Uri url, CancellationToken limit)
     {
         var host = url.Host is DefaultHost ? DefaultHost : url.Authority;
-        var request = $"GET {url.PathAndQuery} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: NannyOrleans-probe\r\nAccept: */*\r\nConnection: close\r\n\r\n";
+        var request = $"GET {url.PathAndQuery} HTTP/1.1\r\nHost: {host}\r\n"
+            + "User-Agent: NannyOrleans-probe\r\nAccept: */*\r\nConnection: close\r\n\r\n";
         await stream.WriteAsync(Encoding.ASCII.GetBytes(request), limit);
         var start = new byte[8192];
         var lengthOfStatus = "HTTP/1.1 200".Length;
@@ -109,8 +110,12 @@ internal sealed record SiteRequest(Uri Url, SiteReply Reply, int Status = 0)
         }
 
         length = await ReadPage(stream, start, length, limit);
-        var isRedirect = status is 301 or 302 or 303 or 307 or 308;
-        return new(url, SiteReply.Status, status) { Redirect = isRedirect ? FindLocation(url, Encoding.ASCII.GetString(start, 0, length)) : null };
+        if (status is not (301 or 302 or 303 or 307 or 308))
+        {
+            return new(url, SiteReply.Status, status);
+        }
+
+        return new(url, SiteReply.Status, status) { Redirect = FindLocation(url, Encoding.ASCII.GetString(start, 0, length)) };
     }
 
     private static Uri? FindLocation(Uri url, string answer)

@@ -9,7 +9,9 @@ namespace NannyOrleans.Agent.HealthChecks;
 /// <summary>Decides where a host sends the probes of a VM. The VM says its address itself, and may name another machine's.</summary>
 internal static class VmAddress
 {
-    /// <summary>Returns the address in the order, or else the earlier one, because a VM that has just started hasn't reported it yet.</summary>
+    /// <summary>
+    /// Returns the address in the order, or else the earlier one, because a VM that has just started hasn't reported it yet.
+    /// </summary>
     public static string? Find(ProtectionOrder order, IReadOnlyList<HealthResult>? before) =>
         order.Address ?? before?.FirstOrDefault(result => result.Id == CheckId.Machine)?.Run;
 

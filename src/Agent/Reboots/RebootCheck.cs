@@ -35,7 +35,8 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
         if (entry.Received.Job.RestartCheck is not null && end.Outcome is JobOutcome.Failed && step.Started is null)
         {
             // An unattended reboot that never began has not failed; it is called off.
-            entry.Finish(JobOutcome.Cancelled, end.Detail, code: end.Code is JobCode.RestartNeedsPerson ? end.Code : JobCode.RestartPostponed);
+            var code = end.Code is JobCode.RestartNeedsPerson ? end.Code : JobCode.RestartPostponed;
+            entry.Finish(JobOutcome.Cancelled, end.Detail, code: code);
         }
         else if (end.Outcome is not JobOutcome.Succeeded)
         {
@@ -190,8 +191,8 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
         var evidence = new Evidence { Before = before, StillFailing = outcome.Failed.ToProbes() };
         if (outcome.Failed is [])
         {
-            var watched = order.Policy.LookAgainSeconds is 0 ? null : outcome.ListWatched();
-            entry.Finish(JobOutcome.Succeeded, ownReboot?.Detail, ownReboot?.ExitCode, warning: outcome.Warning, evidence: evidence with { Watched = watched });
+            evidence = evidence with { Watched = order.Policy.LookAgainSeconds is 0 ? null : outcome.ListWatched() };
+            entry.Finish(JobOutcome.Succeeded, ownReboot?.Detail, ownReboot?.ExitCode, warning: outcome.Warning, evidence: evidence);
             return;
         }
 

@@ -8,7 +8,9 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Reboots;
 
-/// <summary>A reboot that only goes ahead if a boot starts what is running now. Without a guest, it reboots the agent's own machine.</summary>
+/// <summary>
+/// A reboot that only goes ahead if a boot starts what is running now. Without a guest, it reboots the agent's own machine.
+/// </summary>
 internal sealed class UnattendedReboot(
     PveGuest? guest, MachineObserver observer, JobProgress progress, TimeProvider clock, CancellationToken stopping)
 {
@@ -18,7 +20,9 @@ internal sealed class UnattendedReboot(
     private static readonly TimeSpan ShortJobs = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
 
-    /// <summary>Observes the machine, and reboots it at once if nothing is in the way. A reboot that has begun is followed to its end.</summary>
+    /// <summary>
+    /// Observes the machine, and reboots it at once if nothing is in the way. A reboot that has begun is followed to its end.
+    /// </summary>
     public async Task Run(Job job, JournalEntry step, Func<Job, Task> restart)
     {
         var wait = job is RebootGuest ofGuest ? TimeSpan.FromSeconds(ofGuest.WaitSeconds) : ShortJobs;

@@ -347,7 +347,8 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         }
     }
 
-    private Task<Evidence> GoBack(RollBackGuest job, PveGuest guest, JobSteps steps, OwedCommand owed, bool wasRunning, Action<string?> warn)
+    private Task<Evidence> GoBack(
+        RollBackGuest job, PveGuest guest, JobSteps steps, OwedCommand owed, bool wasRunning, Action<string?> warn)
     {
         if (RestorePoint.UpdateOf(job.To) is null)
         {

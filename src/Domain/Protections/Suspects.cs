@@ -128,7 +128,8 @@ public static partial class Suspects
 
     // A web server answers with an error for the application behind it. For a late failure, only the name of the check may be known.
     private static bool IsApplicationError(HealthResult failed) =>
-        failed.Failure is { Type: FailureType.HttpStatus, Code: >= 500 } || failed is { Id.Type: CheckType.Site, Failure.Type: FailureType.Other };
+        failed.Failure is { Type: FailureType.HttpStatus, Code: >= 500 }
+            || failed is { Id.Type: CheckType.Site, Failure.Type: FailureType.Other };
 
     // The unit of a check, or whatever listened on its port before the update.
     private static IEnumerable<string> FindServices(HealthResult failed, HealthResult[] before)

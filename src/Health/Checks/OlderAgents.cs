@@ -3,7 +3,9 @@ using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Health.Checks;
 
-/// <summary>Keeps checks away from agents that don't know them, for example after a guest has migrated to a node with an older agent.</summary>
+/// <summary>
+/// Keeps checks away from agents that don't know them, for example after a guest has migrated to a node with an older agent.
+/// </summary>
 public static class OlderAgents
 {
     /// <summary>Returns the capability that an agent needs to repeat a check; null when every agent with health checks can.</summary>

@@ -28,7 +28,8 @@ public static class EvidenceVerdicts
     }
 
     /// <summary>True when the guest was rolled back and is now broken in another way.</summary>
-    public static bool IsStillWrong(this Evidence evidence) => evidence is { RolledBack: true, StillFailing: [_, ..] } && !evidence.IsCleared();
+    public static bool IsStillWrong(this Evidence evidence) =>
+        evidence is { RolledBack: true, StillFailing: [_, ..] } && !evidence.IsCleared();
 
     /// <summary>True when the update's packages are to be held.</summary>
     public static bool BlamesUpdate(this Evidence evidence)
@@ -44,7 +45,8 @@ public static class EvidenceVerdicts
     /// <summary>Lists the services that failed to start both after their restart and after the rollback.</summary>
     public static string[] ListServicesDownAfterRollback(this Evidence evidence)
     {
-        var down = evidence.StillFailing.ToChecks().Where(result => result.Failure is not { IsCausedByBoot: true }).Select(result => result.Id);
+        var down =
+            evidence.StillFailing.ToChecks().Where(result => result.Failure is not { IsCausedByBoot: true }).Select(result => result.Id);
         var starts = evidence.Failed.ToChecks().Select(result => result.Id).Where(id => id.Type is CheckType.ServiceStart);
         return [.. starts.IntersectBy(down, start => start.Subject).Select(start => start.Name)];
     }

@@ -19,7 +19,9 @@ public sealed record ProviderState(Provider Provider)
     public MachineObservation? Observed { get; init; }
 }
 
-/// <summary>Decides whether a provider may have caused a machine's failures. If so, they are no evidence against the machine's update.</summary>
+/// <summary>
+/// Decides whether a provider may have caused a machine's failures. If so, they are no evidence against the machine's update.
+/// </summary>
 public static class ProviderRule
 {
     /// <summary>Names the providers that are broken right now, and what fails there; null when none is.</summary>
@@ -65,7 +67,8 @@ public static class ProviderRule
     }
 
     /// <summary>Names the providers that the same run has changed; null when there are none.</summary>
-    public static string? NameChanged(IReadOnlyList<ProviderState> providers) => NameAll(providers.Where(state => state.Provider.WasChanged));
+    public static string? NameChanged(IReadOnlyList<ProviderState> providers) =>
+        NameAll(providers.Where(state => state.Provider.WasChanged));
 
     // Without a comparison of our own, the server's word decides.
     private static bool IsUnsettled(ProviderState state) =>

@@ -20,10 +20,12 @@ public static class RemovedUnits
 
     /// <summary>Lists the units whose removal matters. No other unit is expected after a boot.</summary>
     public static CheckId[] ListCandidates(IReadOnlyList<HealthResult> before) =>
-        [.. before.Where(old => old is { Passed: true, Kind: null, Id: { Type: CheckType.Unit, IsUserUnit: false } }).Select(old => old.Id)];
+        [.. before.Where(old => old is { Passed: true, Kind: null, Id: { Type: CheckType.Unit, IsUserUnit: false } })
+            .Select(old => old.Id)];
 
     /// <summary>Lists the removed units that nothing has replaced.</summary>
-    public static IEnumerable<Finding> FindMissed(IReadOnlyList<HealthResult> before, IReadOnlyList<CheckId> removed, MachineObservation observed)
+    public static IEnumerable<Finding> FindMissed(
+        IReadOnlyList<HealthResult> before, IReadOnlyList<CheckId> removed, MachineObservation observed)
     {
         if (observed.Silence is not null)
         {

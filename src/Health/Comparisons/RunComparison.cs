@@ -12,12 +12,14 @@ public static class RunComparison
     /// <summary>Lists the checks that count. A run can take hours, in which jobs and unstable services come and go by themselves.</summary>
     public static HashSet<CheckId> ListLastingChecks(IReadOnlyList<HealthResult> before)
     {
-        var lasting = before.Where(old => old is not ({ Kind: ProbeKind.Restless } or { Kind: ProbeKind.OnDemand, Id.Type: CheckType.Container }));
+        var lasting =
+            before.Where(old => old is not ({ Kind: ProbeKind.Restless } or { Kind: ProbeKind.OnDemand, Id.Type: CheckType.Container }));
         return [CheckId.Machine, .. lasting.Select(old => old.Id)];
     }
 
     /// <summary>Lists the services that a restart may repair, named without <c>.service</c>.</summary>
-    public static string[] ChooseRestarts(IReadOnlyList<HealthResult> failed, IReadOnlyList<HealthResult> before, MachineObservation observed)
+    public static string[] ChooseRestarts(
+        IReadOnlyList<HealthResult> failed, IReadOnlyList<HealthResult> before, MachineObservation observed)
     {
         var units = failed.SelectMany(result => FindResponsibleUnits(result, before, observed)).Distinct();
         var restartable = units.Where(id => !id.IsUserUnit && observed.Units.GetValueOrDefault(id) is { } unit && MayRestart(unit));
@@ -28,7 +30,8 @@ public static class RunComparison
     private static bool MayRestart(UnitState unit) =>
         !unit.IsOneShot && !unit.AsksForPassword && !unit.IsStarting && (unit.IsRunning || unit.HasFailed || unit.HasExitedByItself);
 
-    private static IEnumerable<CheckId> FindResponsibleUnits(HealthResult failed, IReadOnlyList<HealthResult> before, MachineObservation observed)
+    private static IEnumerable<CheckId> FindResponsibleUnits(
+        HealthResult failed, IReadOnlyList<HealthResult> before, MachineObservation observed)
     {
         if (failed.Id.Type is CheckType.Unit)
         {
@@ -38,7 +41,8 @@ public static class RunComparison
         // The program on a site's port is often only a proxy for the application that has lost its connection.
         if (failed.IsBadAnswer || failed.Id.Type is CheckType.Other)
         {
-            var disconnected = before.Where(old => old.IsClient && observed.Units.GetValueOrDefault(old.Id) is { IsClient: false }).ToArray();
+            var disconnected =
+                before.Where(old => old.IsClient && observed.Units.GetValueOrDefault(old.Id) is { IsClient: false }).ToArray();
             if (disconnected is not [])
             {
                 return disconnected.Select(old => old.Id);

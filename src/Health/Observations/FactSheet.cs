@@ -17,7 +17,9 @@ public sealed class FactSheet
     public IReadOnlyList<string[]> Rows { get; }
 
     /// <summary>Splits the output into rows.</summary>
-    /// <exception cref="FormatException">The output is incomplete, so it must not be taken for a machine without the missing facts.</exception>
+    /// <exception cref="FormatException">
+    /// The output is incomplete, so it must not be taken for a machine without the missing facts.
+    /// </exception>
     public static FactSheet Parse(string output)
     {
         var lines = output.TrimEnd().Split('\n');

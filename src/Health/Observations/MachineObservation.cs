@@ -69,7 +69,9 @@ public sealed record MachineObservation(IReadOnlyList<HealthResult> Results)
     }
 }
 
-/// <summary>What the configuration of a machine's web and DNS servers says. Only the first observation of a change reads the names.</summary>
+/// <summary>
+/// What the configuration of a machine's web and DNS servers says. Only the first observation of a change reads the names.
+/// </summary>
 public sealed record ServedNames
 {
     /// <summary>The names of its sites.</summary>

@@ -5,7 +5,9 @@ using NannyOrleans.Readers;
 
 namespace NannyOrleans.Health.Observations;
 
-/// <summary>Turns the output of <c>observe.sh</c> into an observation. The machine is not trusted, so all lists and texts are bounded.</summary>
+/// <summary>
+/// Turns the output of <c>observe.sh</c> into an observation. The machine is not trusted, so all lists and texts are bounded.
+/// </summary>
 public static class ObservationReader
 {
     private const int MostResults = 1500;
@@ -104,7 +106,8 @@ public static class ObservationReader
         }
     }
 
-    private static IPAddress? ReadAddress(string[] fields) => fields is [var text, ..] && IPAddress.TryParse(text, out var address) ? address : null;
+    private static IPAddress? ReadAddress(string[] fields) =>
+        fields is [var text, ..] && IPAddress.TryParse(text, out var address) ? address : null;
 
     private static ServedNames ReadNames(FactSheet facts)
     {

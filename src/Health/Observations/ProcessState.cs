@@ -38,7 +38,8 @@ public sealed record ProcessState(CheckId Name, long Id, long Start)
     }
 
     /// <summary>True when this process holds the port.</summary>
-    public bool Holds(HealthResult port) => port.Run?.Split('/') is [var id, var start, _] && ReadNumber(id) == Id && ReadNumber(start) == Start;
+    public bool Holds(HealthResult port) =>
+        port.Run?.Split('/') is [var id, var start, _] && ReadNumber(id) == Id && ReadNumber(start) == Start;
 
     /// <summary>True when this process started after the observation that found the port.</summary>
     public bool IsNewerThan(HealthResult port) => port.Run?.Split('/') is [_, _, var newest] && Start > ReadNumber(newest);

@@ -17,7 +17,8 @@ public static class RequestRules
     private static readonly string[] ApplicationServers =
         ["gunicorn", "uvicorn", "daphne", "hypercorn", "granian", "puma", "unicorn", "next-server"];
 
-    private static readonly string[] MailServers = ["master", "smtpd", "postscreen", "exim", "sendmail", "dovecot", "imap-login", "pop3-login"];
+    private static readonly string[] MailServers =
+        ["master", "smtpd", "postscreen", "exim", "sendmail", "dovecot", "imap-login", "pop3-login"];
 
     // The engines' own processes are listed because only the list of containers shows what is behind their ports.
     private static readonly string[] OtherPrograms =
@@ -32,7 +33,9 @@ public static class RequestRules
     public static bool MayBeSite(Listener listener) =>
         listener is { Protocol: "tcp", HoldsDevice: false } && !IsOtherPort(listener.InnerPort) && !IsOneOf(OtherPrograms, listener);
 
-    /// <summary>True when the port or the program shows a web server. A request to a socket that only systemd holds would start it.</summary>
+    /// <summary>
+    /// True when the port or the program shows a web server. A request to a socket that only systemd holds would start it.
+    /// </summary>
     public static bool IsSite(Listener listener)
     {
         if (!MayBeSite(listener) || listener.Program is "")
@@ -43,7 +46,9 @@ public static class RequestRules
         return IsWebPort(listener.InnerPort) || IsOneOf(VirtualHostServers, listener) || IsOneOf(ApplicationServers, listener);
     }
 
-    /// <summary>True for a site whose answer may depend on the name that is asked for. A container may hide its server behind an init.</summary>
+    /// <summary>
+    /// True for a site whose answer may depend on the name that is asked for. A container may hide its server behind an init.
+    /// </summary>
     public static bool HasVirtualHosts(Listener listener) =>
         IsOneOf(VirtualHostServers, listener) || listener is { Container: not null, InnerPort: 80 or 443 };
 

@@ -86,7 +86,8 @@ public sealed record UnitState(CheckId Id)
     public bool IsTimer => Id.Name.EndsWith(".timer", StringComparison.Ordinal);
 
     /// <summary>True when it has failed, also while systemd waits to restart it.</summary>
-    public bool HasFailed => State is "failed" || (SubState.StartsWith("auto-restart", StringComparison.Ordinal) && Result is not "success");
+    public bool HasFailed => State is "failed"
+        || (SubState.StartsWith("auto-restart", StringComparison.Ordinal) && Result is not "success");
 
     /// <summary>True while it starts.</summary>
     public bool IsStarting => State is "activating" && !HasFailed;

@@ -4,7 +4,9 @@ namespace NannyOrleans.Health.Reboots;
 
 /// <summary>A process, and where it runs.</summary>
 /// <param name="Name">The name of its program.</param>
-/// <param name="Place">One of <c>service</c>, <c>user-unit</c>, <c>container</c>, <c>nested</c> (a guest of the machine) and <c>loose</c>.</param>
+/// <param name="Place">
+/// One of <c>service</c>, <c>user-unit</c>, <c>container</c>, <c>nested</c> (a guest of the machine) and <c>loose</c>.
+/// </param>
 /// <param name="Service">Its service, or <c>USER/UNIT</c> for a user unit; empty for none.</param>
 /// <param name="Role">Its role in that service, as <c>list_service_processes</c> names it, or <c>prompt</c> for an idle shell.</param>
 internal sealed record RunningProgram(string Name, string Place, string Service, string Role);
@@ -12,7 +14,9 @@ internal sealed record RunningProgram(string Name, string Place, string Service,
 /// <summary>A service that has processes.</summary>
 /// <param name="Name">Its name without <c>.service</c>.</param>
 /// <param name="IsActive">False while it starts or stops.</param>
-/// <param name="Caution">Why it may not come back: <c>password</c>, <c>sealed</c>, <c>cluster</c> or <c>failed-before</c>; else empty.</param>
+/// <param name="Caution">
+/// Why it may not come back: <c>password</c>, <c>sealed</c>, <c>cluster</c> or <c>failed-before</c>; else empty.
+/// </param>
 /// <param name="Defect">Why it would not start: <c>unit</c>, <c>program</c> or <c>configuration</c>; else empty.</param>
 internal sealed record RunningService(string Name, bool IsActive, string Caution, string Defect);
 
@@ -34,7 +38,8 @@ internal sealed class RebootFacts(FactSheet facts)
         [.. facts.Find("@program").Where(row => row.Length is 4).Select(row => new RunningProgram(row[0], row[1], row[2], row[3]))];
 
     public RunningService[] Services { get; } =
-        [.. facts.Find("@service").Where(row => row.Length is 4).Select(row => new RunningService(row[0], row[1] is "active", row[2], row[3]))];
+        [.. facts.Find("@service").Where(row => row.Length is 4)
+            .Select(row => new RunningService(row[0], row[1] is "active", row[2], row[3]))];
 
     public EngineContainer[] Containers { get; } =
         [.. facts.Find("@policy").Where(row => row.Length is 5).Select(row => new EngineContainer(row[0], row[1], row[2], row[3], row[4]))];

@@ -25,7 +25,10 @@ public sealed class RebootSafety
 
     // Every program that these run is somebody's work.
     private static readonly string[] JobRunners =
-        ["cron", "crond", "cronie", "dcron", "fcron", "atd", "anacron", "qemu-guest-agent", "qemu-ga", "ssh", "sshd", "dropbear", "*getty*"];
+    [
+        "cron", "crond", "cronie", "dcron", "fcron", "atd", "anacron", "qemu-guest-agent", "qemu-ga", "ssh", "sshd", "dropbear",
+        "*getty*",
+    ];
 
     private static readonly string[] ClusterServices =
         ["corosync*", "pacemaker*", "ceph*", "pve-cluster", "k3s*", "k0s*", "rke2*", "kubelet", "snap.microk8s.*", "glusterd"];
@@ -33,8 +36,8 @@ public sealed class RebootSafety
     // These only carry a login.
     private static readonly string[] LoginPrograms =
     [
-        "sshd", "sshd-session", "sshd-auth", "dropbear", "mosh-server", "login", "*getty", "su", "sudo", "doas", "tmux*", "screen", "SCREEN",
-        "systemd", "(sd-pam)", "ssh-agent", "gpg-agent", "dbus-daemon", "dbus-broker*",
+        "sshd", "sshd-session", "sshd-auth", "dropbear", "mosh-server", "login", "*getty", "su", "sudo", "doas", "tmux*", "screen",
+        "SCREEN", "systemd", "(sd-pam)", "ssh-agent", "gpg-agent", "dbus-daemon", "dbus-broker*",
     ];
 
     private readonly MachineObservation observed;
@@ -73,7 +76,8 @@ public sealed class RebootSafety
     {
         if (ServiceNames.Match(program, SealedPrograms))
         {
-            return Refuse($"A container runs {program}, which must be unlocked after each start. Reboot the machine yourself, and unlock it.");
+            return Refuse(
+                $"A container runs {program}, which must be unlocked after each start. Reboot the machine yourself, and unlock it.");
         }
 
         if (ServiceNames.Match(program, VotingPrograms))
@@ -227,7 +231,8 @@ public sealed class RebootSafety
     private RebootObstacle? CheckContainer(EngineContainer container)
     {
         // podman-compose names a unit in each container, even if that unit was never created.
-        var hasKeeper = container.Policy is "swarm" || observed.Units.GetValueOrDefault(CheckId.Unit(container.Unit)) is { IsRunning: true };
+        var hasKeeper =
+            container.Policy is "swarm" || observed.Units.GetValueOrDefault(CheckId.Unit(container.Unit)) is { IsRunning: true };
         if (hasKeeper || IsCleared(container.Name))
         {
             return null;
@@ -237,9 +242,8 @@ public sealed class RebootSafety
         if (container.IsStopped)
         {
             var wouldStart = startsEngine && container is { Policy: "always", State: not "created" };
-            return wouldStart
-                ? Postpone($"The container {container.Name} is stopped, and its restart policy would start it at boot. Start or remove it, {Override}.")
-                : null;
+            var message = $"The container {container.Name} is stopped, and a reboot would start it. Start or remove it, {Override}.";
+            return wouldStart ? Postpone(message) : null;
         }
 
         // on-failure starts no container after a boot.
@@ -254,7 +258,8 @@ public sealed class RebootSafety
 
     private IEnumerable<RebootObstacle> CheckMachine()
     {
-        if (facts.HasUnreadEngine || observed.Results.Any(result => result is { Id.Type: CheckType.Docker or CheckType.Podman, Passed: false }))
+        if (facts.HasUnreadEngine
+            || observed.Results.Any(result => result is { Id.Type: CheckType.Docker or CheckType.Podman, Passed: false }))
         {
             yield return Postpone("It is not known which containers run there, because their engine does not answer.");
         }
@@ -266,7 +271,8 @@ public sealed class RebootSafety
 
         if (facts.HasUnsavedRules && !IsCleared("firewall"))
         {
-            yield return Postpone("It has firewall or NAT rules that nothing loads at boot. Save them, or add firewall to /etc/nanny-restart.");
+            yield return Postpone(
+                "It has firewall or NAT rules that nothing loads at boot. Save them, or add firewall to /etc/nanny-restart.");
         }
 
         foreach (var disk in facts.LockedDisks.Where(disk => !IsCleared(disk)))

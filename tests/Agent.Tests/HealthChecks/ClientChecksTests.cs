@@ -212,9 +212,10 @@ public sealed class ClientChecksTests
     {
         using var bridge = new Site();
         using var site = new Site { Answer = _ => $"HTTP/1.1 302 Found\r\nLocation: http://localhost:{bridge.Port}/\r\n\r\n" };
+        var serial = bridge.Look().Listeners[0] with { Program = "python3", InnerPort = 8888, HoldsDevice = true };
         var both = new MachineObservation([.. site.Look().Results, .. bridge.Look().Results])
         {
-            Listeners = [.. site.Look().Listeners, bridge.Look().Listeners[0] with { Program = "python3", InnerPort = 8888, HoldsDevice = true }],
+            Listeners = [.. site.Look().Listeners, serial],
         };
 
         Assert.Equal(302, Assert.Single(await Ask(both).Discover()).Status);
@@ -231,7 +232,8 @@ public sealed class ClientChecksTests
         using var server = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         var port = ((IPEndPoint)server.Client.LocalEndPoint!).Port;
         using var forwarder = new UdpClient(new IPEndPoint(IPAddress.Parse("127.0.0.2"), port));
-        var look = Parse("@port\tudp\t0035\tunbound\t\t7\n@socket\tudp\t0100007F\t0035\tunbound\n@lookup\tmirror.example\n@forwarder\t127.0.0.2\n");
+        var look = Parse(
+            "@port\tudp\t0035\tunbound\t\t7\n@socket\tudp\t0100007F\t0035\tunbound\n@lookup\tmirror.example\n@forwarder\t127.0.0.2\n");
         var flags = 0x8000;
         _ = Serve(server, () => flags);
         _ = Serve(forwarder, () => doesForwarderWork ? 0x8000 : 0x8002);

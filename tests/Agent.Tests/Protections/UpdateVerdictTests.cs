@@ -28,7 +28,8 @@ public sealed class UpdateVerdictTests
 
     private static readonly ProbeResult[][] Afters =
     [
-        [], [PortClosed], [NoNames], [NoNames, PortClosed], [new("guest", "it is stopped")], [new("guest", "its host cannot tell whether it runs")],
+        [], [PortClosed], [NoNames], [NoNames, PortClosed],
+        [new("guest", "it is stopped")], [new("guest", "its host cannot tell whether it runs")],
     ];
 
     private static readonly (PatchEffect Effect, JobOutcome Outcome)[] Ends =
@@ -111,7 +112,8 @@ public sealed class UpdateVerdictTests
     public void In_doubt_nothing_is_undone_or_held_and_a_person_is_told()
     {
         Law(world => world.Doubt is not null && world.Effect is PatchEffect.Changed,
-            walk => walk is null || (IsNotRolledBack(walk) && !walk.Evidence.BlamesUpdate() && walk.Evidence.DescribeFailure() is not null));
+            walk => walk is null
+                || (IsNotRolledBack(walk) && !walk.Evidence.BlamesUpdate() && walk.Evidence.DescribeFailure() is not null));
     }
 
     [Fact]

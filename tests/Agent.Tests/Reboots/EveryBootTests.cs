@@ -14,8 +14,10 @@ namespace NannyOrleans.Agent.Tests.Reboots;
 /// <summary>The same guest meets the same trouble in each kind of boot, through the agent's real jobs.</summary>
 public sealed class EveryBootTests
 {
-    private const string SlowBoot = "slow boot", EndlessBoot = "endless boot", ByHand = "started by hand", Stopped = "stopped", Password = "password";
-    private const string Rollback = "rollback", GuestReboot = "guest reboot", HostReboot = "host reboot", Upgrade = "upgrade", Rehearsal = "rehearsal";
+    private const string SlowBoot = "slow boot", EndlessBoot = "endless boot", ByHand = "started by hand";
+    private const string Stopped = "stopped", Password = "password";
+    private const string Rollback = "rollback", GuestReboot = "guest reboot", HostReboot = "host reboot";
+    private const string Upgrade = "upgrade", Rehearsal = "rehearsal";
 
     private const string Lost = "nftables.service: it is not enabled";
     private const string Started = "healthy; the boot has started apache2.service";
@@ -93,7 +95,8 @@ public sealed class EveryBootTests
     // The upgrade breaks nginx. Whatever the boot after the rollback meets, that must not acquit the upgrade.
     private static async Task<(IReadOnlyList<ProbeResult>, string?)> RollBack(UpgradeHost host)
     {
-        host.Files.Write("units-13", UpgradeHost.Unit("nginx", "failed", "new") + host.Files.Read("units-12").Replace(Nginx, "", StringComparison.Ordinal));
+        var others = host.Files.Read("units-12").Replace(Nginx, "", StringComparison.Ordinal);
+        host.Files.Write("units-13", UpgradeHost.Unit("nginx", "failed", "new") + others);
         host.Files.Write("on-rollback", ": >$root/has-booted");
         var report = await host.Run(Hurry(host));
         Assert.True(report.Evidence is { RolledBack: true } evidence && evidence.BlamesUpdate(), report.Detail);
@@ -122,7 +125,10 @@ public sealed class EveryBootTests
         }
 
         var entry = new JobJournal(host.Files.Host, host.Storage.Clock).Add(job);
-        using var handler = new ProtectionHandler(host.Files.Host, host.Storage.Node, null!, null!, host.Storage.Clock) { GuestReboots = reboot };
+        using var handler = new ProtectionHandler(host.Files.Host, host.Storage.Node, null!, null!, host.Storage.Clock)
+        {
+            GuestReboots = reboot,
+        };
         await handler.Run(job, entry, new(() => { }, _ => { }, _ => { }, default), default);
         return (entry.End!.Evidence!.StillFailing!, entry.End.Warning);
     }
@@ -140,7 +146,8 @@ public sealed class EveryBootTests
     private static PatchGuest Hurry(UpgradeHost host)
     {
         var clock = host.Storage.Clock;
-        clock.OnWait = () => clock.Hurried = host.Trace.EndsWith("probes", StringComparison.Ordinal) && File.Exists(host.Files.Host.At("/has-booted"));
+        clock.OnWait = () => clock.Hurried = host.Trace.EndsWith("probes", StringComparison.Ordinal)
+            && File.Exists(host.Files.Host.At("/has-booted"));
         return host.Job;
     }
 
