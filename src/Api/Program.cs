@@ -205,6 +205,8 @@ static WebApplication Build(string[] args)
     audited.MapAdvisories();
     audited.MapRollbacks();
     audited.MapWatches();
+    audited.MapDependencies();
+    audited.MapHealthCoverage();
     audited.MapAlerts();
     audited.MapAttention();
     audited.MapNotifications();

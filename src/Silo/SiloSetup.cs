@@ -8,6 +8,7 @@ using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Dependencies;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.History;
@@ -115,6 +116,7 @@ public static class SiloSetup
 
         builder.Services.AddSingleton<IRestoreMark>(database is null ? new RestoreMarkFile(options) : new RestoreMarkTable(database));
         builder.Services.AddAnnouncer().AddPatchSettings().AddSingleton<ShownClusters>();
+        builder.Services.AddSingleton<DependencyCache>().AddSingleton<JobProviders>();
         builder.Services.AddHostedService<UnfinishedWork>(); // after the silo, which it asks
         builder.Services.AddHostedService<RebootWatch>();
         builder.Services.AddHostedService<FleetSurvey>();

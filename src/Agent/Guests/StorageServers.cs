@@ -14,19 +14,20 @@ internal sealed class StorageServers(Host host)
     /// <summary>True for a storage on this host's own disks. A directory storage may be a share that is mounted by fstab.</summary>
     public bool IsLocal(StorageCfg storage) => storage is { Shared: false, Type: "dir" or "btrfs" } && FindNetworkMount(storage) is null;
 
+    /// <summary>Finds the address that a storage is mounted from, or else its configured server; null for a local storage.</summary>
+    public string? FindServer(StorageCfg storage)
+    {
+        var mountedFrom = SubKeys.Get(FindNetworkMount(storage)?[3], "addr").ToString();
+        return mountedFrom is "" ? storage.Server : mountedFrom;
+    }
+
     /// <summary>True when the storage's server has one of the guest's IP or MAC addresses.</summary>
     /// <param name="storage">The storage.</param>
     /// <param name="guest">The guest.</param>
     /// <param name="reported">The address that the guest has reported, if any.</param>
     public async Task<bool> IsServedBy(StorageCfg storage, PveGuest guest, string? reported)
     {
-        var server = SubKeys.Get(FindNetworkMount(storage)?[3], "addr").ToString();
-        if (server is "")
-        {
-            server = storage.Server;
-        }
-
-        if (server is null)
+        if (FindServer(storage) is not { } server)
         {
             return false;
         }

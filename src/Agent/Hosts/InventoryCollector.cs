@@ -3,6 +3,7 @@ using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Inventories;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Moves;
+using NannyOrleans.Agent.Peers;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Protocol.Ids;
@@ -25,6 +26,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
     private readonly OldCodeSearch oldCode = new(host, config.GuestDiscoveryInterval, clock);
     private readonly BackupJobs backupJobs = new(host, node, reads, clock);
     private readonly OwnGuests own = new(host, node);
+    private readonly PeerDiscovery peers = new(host, config.ContainerProbe, clock);
     private ContainerProbes? containers;
     private VmAddresses? vms;
     private VmSystems? systems;
@@ -111,6 +113,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
     public void NoteWork(Vmid vmid)
     {
         oldCode.Forget(vmid);
+        peers.NoteWork(vmid);
         Containers.ReadSystemAgain(vmid);
     }
 
@@ -228,8 +231,11 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
         var readable = looks.Where(look => look.Conf is not null).DistinctBy(look => look.File.Vmid)
             .ToDictionary(look => look.File.Vmid, look => new GuestSnapshots(look.File.Type, look.File.Text!, look.Conf));
         var room = Storages.Read(files, node, texts, []) ?? [];
-        var seen = await protection.AddBackupTargets(
-            looks.ConvertAll(look => Describe(look, around)), around.Storages, backupJobs, cancellationToken);
+        var confs = looks.Where(look => look.Conf is not null).DistinctBy(look => look.File.Vmid)
+            .ToDictionary(look => look.File.Vmid, look => look.Conf!);
+        var connected = await peers.AddPeers(
+            looks.ConvertAll(look => Describe(look, around)), confs, around.Storages ?? [], Containers.Init, cancellationToken);
+        var seen = await protection.AddBackupTargets([.. connected], around.Storages, backupJobs, cancellationToken);
         return await protection.Add(seen, readable, around.Storages, room, cancellationToken);
 
         RunningSet? Set(GuestType type, Func<RunningSet> find)

@@ -224,7 +224,8 @@ internal sealed class InventoryReports(IInventories inventories)
 
         var less = report with
         {
-            Guests = [.. report.Guests.Select(guest => guest with { Disks = null, Networks = null, OldCode = Shortened(guest.OldCode) })],
+            Guests = [.. report.Guests.Select(guest =>
+                guest with { Disks = null, Networks = null, Peers = null, OldCode = Shortened(guest.OldCode) })],
             Problems = [.. report.Problems, "the inventory was too long to send: the guests' disks and networks are left out"],
         };
         return Size(less) <= LargestReport ? less : report with

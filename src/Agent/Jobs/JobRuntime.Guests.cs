@@ -9,6 +9,9 @@ internal sealed partial class JobRuntime
     public Vmid? GuestWorkedOn(JobId id)
     {
         var job = journal.Find(id) is { Damage: null } entry ? entry.Received.Job : null;
-        return job is PatchGuest or RebootGuest ? job.Target : null;
+
+        // The connections that a health check has caused stay visible for only a minute, and a repair restarts services.
+        var isCheckOfRun = job is LookAgain { Protection.Look: { IsBeforeRestart: true } or { Repair: not null } };
+        return isCheckOfRun || job is PatchGuest or RebootGuest ? job!.Target : null;
     }
 }

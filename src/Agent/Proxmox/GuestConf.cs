@@ -57,6 +57,12 @@ internal sealed record GuestConf
     /// <summary>Whether it starts with its host.</summary>
     public bool OnBoot { get; private set; }
 
+    /// <summary>The <c>order</c> of <c>startup</c>; null when absent.</summary>
+    public int? StartupOrder { get; private set; }
+
+    /// <summary>The words of <c>nameserver</c>, unchecked.</summary>
+    public IReadOnlyList<string> NameServers { get; private set; } = [];
+
     /// <summary>The uuid of <c>smbios1</c>, lower case; null for a CT, and when absent.</summary>
     public string? SmbiosUuid { get; private set; }
 
@@ -154,6 +160,8 @@ internal sealed record GuestConf
                 case "lock": conf.Lock = Plain(value, 40); break;
                 case "template": conf.Template = IsOn(value); break;
                 case "onboot": conf.OnBoot = IsOn(value); break;
+                case "startup": conf.StartupOrder = ParseStartupOrder(value); break;
+                case "nameserver": conf.NameServers = Plain(value, 400).Split(' ', ',', ';'); break;
                 case "tags": conf.Tags = TagsOf(value); break;
                 case "cores": cores = Number(key, value); wrongCores = cores is null; break;
                 case "sockets" when !isContainer: sockets = Number(key, value); break;
@@ -177,6 +185,11 @@ internal sealed record GuestConf
                 or "/sbin/openrc-init";
             return isInit ? null : Plain(program, 200);
         }
+
+        private static int? ParseStartupOrder(ReadOnlySpan<char> value) =>
+            int.TryParse(SubKeys.Get(value, "order", bare: true), NumberStyles.None, CultureInfo.InvariantCulture, out var order)
+                ? order
+                : null;
 
         private static bool NamesFuseDevice(ReadOnlySpan<char> value) => value.Contains("/dev/fuse", StringComparison.Ordinal);
 

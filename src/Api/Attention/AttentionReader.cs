@@ -134,7 +134,9 @@ internal sealed partial class AttentionReader(
         // Many failed checks must not push a machine that is down off the list.
         if (failed.Total > MostMachines)
         {
-            var unhealthy = await ListMachines($"{FailureNeeds.Filter}&&update_failure=='{JobCode.ProbeFailed}'", MostUnhealthy);
+            string[] codes = [JobCode.ProbeFailed, JobCode.WorseAfterRun];
+            var ofUnhealthy = string.Join("||", codes.Select(code => $"{FailureNeeds.Filter}&&update_failure=='{code}'"));
+            var unhealthy = await ListMachines(ofUnhealthy, MostUnhealthy);
             facts = facts with { Failed = [.. unhealthy.Rows.UnionBy(failed.Rows, machine => machine.Id)] };
         }
 

@@ -41,6 +41,11 @@ internal static class FailureNeeds
             return row with { Rank = NeedRank.Unhealthy, Cause = $"Failed its health checks after an update: {details}" };
         }
 
+        if (failure.Code is JobCode.WorseAfterRun)
+        {
+            return row with { Rank = NeedRank.Unhealthy, Cause = failure.Message };
+        }
+
         if (failure.Code is JobCode.NoProtection)
         {
             return row with { Help = new("Choose protection", page) };
@@ -72,7 +77,7 @@ internal static class FailureNeeds
     public static Need WithCheckAgain(Need row, AgentRow machine, Refusal failure, Rights rights)
     {
         var mayHelp = FailureAdvice.For(failure).Help is FailureHelp.TryAgain or FailureHelp.CheckAgain
-            && failure.Code is not (JobCode.NoProtection or JobCode.RolledBack or JobCode.ProbeFailed);
+            && failure.Code is not (JobCode.NoProtection or JobCode.RolledBack or JobCode.ProbeFailed or JobCode.WorseAfterRun);
         var powers = Targets.ClusterOf(machine.Id) is { } cluster ? rights.On(cluster) : rights.Anywhere;
         if (!mayHelp || !powers.HasFlag(Powers.Operate))
         {

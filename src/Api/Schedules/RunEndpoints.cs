@@ -87,7 +87,7 @@ internal static class RunEndpoints
             return problem!;
         }
 
-        return TypedResults.Ok(new RunView(RunSummary.Of(run), RunTargetView.AllOf(run)));
+        return TypedResults.Ok(new RunView(RunSummary.Of(run), RunTargetView.AllOf(run)) { CheckResults = run.CheckResults });
     }
 
     internal static async Task<Results<Ok<RunPlanView>, ValidationProblem, ProblemHttpResult>> GetPlan(

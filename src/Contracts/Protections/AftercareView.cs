@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Updates;
 
@@ -16,6 +17,10 @@ public sealed record AftercareView(
     /// <summary>The newest installation whose failure is still open; null when there is none.</summary>
     public string? OpenFailure { get; init; }
 
+    /// <summary>True when the health check after a run has found the problem, so its cause is probably in another guest.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAfterRun { get; init; }
+
     internal static AftercareView Of(MachineUpdates ledger)
     {
         AftercareView view = new("none", null, null, null, [], null);
@@ -24,6 +29,10 @@ public sealed record AftercareView(
             view = new(watch.IsWorse ? "worse" : "watched", watch.Update.Value, watch.Since, watch.LookAt, watch.Probes, watch.Problem);
         }
 
-        return view with { OpenFailure = UpdateLedger.OpenFailure(ledger)?.Operation.Value };
+        return view with
+        {
+            OpenFailure = UpdateLedger.OpenFailure(ledger)?.Operation.Value,
+            IsAfterRun = ledger.Watch is { IsAfterRun: true },
+        };
     }
 }

@@ -59,7 +59,12 @@ public sealed record ScheduleView(
 /// <summary>A run with its targets, in the order of their start.</summary>
 /// <param name="Run">The run.</param>
 /// <param name="Targets">Its targets.</param>
-public sealed record RunView(RunSummary Run, IReadOnlyList<RunTargetView> Targets);
+public sealed record RunView(RunSummary Run, IReadOnlyList<RunTargetView> Targets)
+{
+    /// <summary>The guests that the health checks after the run have found broken or have repaired; absent when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RunCheckResult>? CheckResults { get; init; }
+}
 
 /// <summary>A page of a run's plan.</summary>
 /// <param name="Total">The number of machines that the plan is for. A machine is there once for each of its sources.</param>

@@ -75,7 +75,8 @@ internal sealed class StatusRow(
 
     // A check clears the installation's failure, but the machine keeps failing its health checks.
     private static string? GetFailureCode(Machine machine) =>
-        machine.Row.InstallFailure?.Code ?? (machine.Row.UpdateFailure?.Code is JobCode.ProbeFailed ? JobCode.ProbeFailed : null);
+        machine.Row.InstallFailure?.Code
+        ?? (machine.Row.UpdateFailure is { Code: JobCode.ProbeFailed or JobCode.WorseAfterRun } unhealthy ? unhealthy.Code : null);
 
     private IEnumerable<string> ListFailures(Func<string?, bool> isWanted) =>
         troubled.Where(machine => isWanted(GetFailureCode(machine))).Select(machine => machine.Name);

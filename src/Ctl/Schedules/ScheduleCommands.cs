@@ -237,6 +237,11 @@ internal static class ScheduleCommands
                 var summary = run.Value.Run;
                 listing.Say($"{name}, {listing.When(summary.Start)}: {run.Text(view => view.Run.Status)}, {summary.Text}");
                 listing.Write(Machines, run.Each(view => view.Targets), "No machines.");
+                foreach (var check in run.Value.CheckResults ?? [])
+                {
+                    listing.Say($"{check.Name}: {check.Text}");
+                }
+
                 if (listing.IsTable && summary.Status is RunStatus.AwaitingApproval)
                 {
                     await RunPlan.Print(call, run.Value);

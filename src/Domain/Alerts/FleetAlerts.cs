@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
+using NannyOrleans.Domain.Dependencies;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Notifications;
@@ -10,6 +11,7 @@ using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Alerts;
 
@@ -43,6 +45,8 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     private Dictionary<string, MachineUpdates> Ledgers => field ??= cluster.Nodes
         .SelectMany(node => (node.Guests ?? []).Select(guest => (guest.Id, guest.Updates)).Append((Id: $"{node.Agent}", node.Updates)))
         .DistinctBy(machine => machine.Id).ToDictionary();
+
+    private DependencyGraph Graph => field ??= DependencyGraph.Discover(cluster);
 
     private bool HasHostOfUnreadRelease =>
         !cluster.Id.IsMachine && cluster.Nodes.Any(node => node is { IsReporting: true, PveVersion: null });
@@ -80,7 +84,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     public bool CannotResolve(Alert alert) => alert.Kind switch
     {
         AlertKind.PatchFailed when !Machines.ContainsKey(alert.Machine!) => IsPartial,
-        AlertKind.PatchFailed when alert.Code is JobCode.ProbeFailed => IsStillWorse(alert),
+        AlertKind.PatchFailed when alert.Code is JobCode.ProbeFailed or JobCode.WorseAfterRun => IsStillWorse(alert),
         AlertKind.PatchFailed => !IsWellAgain(alert),
         "overdue" or "unchecked" when IsPartial => true,
         NumberClaims.Code => IsPartial,
@@ -193,8 +197,8 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
             {
                 if (summary.Watch is { Problem: { } problem } care)
                 {
-                    yield return OfFailure(
-                        new(care.Update.Value, cluster.Id, machine, summary.Source, JobCode.ProbeFailed, problem, care.Since));
+                    var text = problem + NameDependents(machine);
+                    yield return OfFailure(new(care.Update.Value, cluster.Id, machine, summary.Source, care.Code, text, care.Since));
                 }
             }
         }
@@ -283,6 +287,17 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         // HA and Ceph need a moment after each restart of the host.
         var alert = Of("approval", AlertLevel.Error, $"{campaign.Id}/{held.Node}/{held.State}", held.Text);
         return On(held.Node, alert) with { AfterMinutes = 1, Page = $"/campaigns/{cluster.Id}/{campaign.Id}" };
+    }
+
+    private string NameDependents(string machine)
+    {
+        if (Graph.Guests.Values.FirstOrDefault(guest => guest.Id == machine) is not { } provider)
+        {
+            return string.Empty;
+        }
+
+        string[] names = [.. Graph.WalkDependents(provider.Vmid).Select(dependent => dependent.Name)];
+        return names is [] ? string.Empty : $" Guests that depend on it: {Wording.FirstOf(names, 5)}.";
     }
 
     private Alert Overdue(bool isForSecurity) => isForSecurity

@@ -16,8 +16,8 @@ public static class BatchMachine
     /// <summary>Whether the batch waits for its time.</summary>
     public static bool IsEarly(BatchState batch, DateTimeOffset now) => !batch.Cancelled && now < batch.Order?.StartAt;
 
-    /// <summary>True while targets wait, or the batch holds room in groups.</summary>
-    public static bool HasWork(BatchState batch) => batch.TakesTurns || HasWaiting(batch);
+    /// <summary>True while targets wait, health checks are left, or the batch holds room in groups.</summary>
+    public static bool HasWork(BatchState batch) => batch.TakesTurns || batch.HasChecksLeft || HasWaiting(batch);
 
     /// <summary>Whether targets are still to be started.</summary>
     public static bool HasWaiting(BatchState batch) => batch.Targets.Any(target => target.Step is BatchStep.Waiting);
@@ -49,8 +49,13 @@ public static class BatchMachine
     public static BatchState Cancel(BatchState batch) => batch.Cancelled ? batch : batch with
     {
         Cancelled = true,
+        Checks = null,
         Targets = [.. batch.Targets.Select(target => target.Step is BatchStep.Waiting ? After(target, new("cancelled", "The batch was cancelled before this was started.")) : target)],
     };
+
+    /// <summary>Forbids the checks after a run to restart services, because a pause or freeze has withdrawn work of that run.</summary>
+    public static BatchState ForbidRepairs(BatchState batch) =>
+        batch.Checks is { Repairable: [_, ..] } checks ? batch with { Checks = checks with { Repairable = [] } } : batch;
 
     /// <summary>
     /// The batch's order for one target. Schedules and plans are for containers and VMs alike, and start only the containers.

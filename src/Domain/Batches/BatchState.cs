@@ -43,6 +43,14 @@ public sealed record BatchState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? DownloadBatch { get; init; }
 
+    /// <summary>The health checks of all guests around the batch of a scheduled run; null for other batches.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RunChecks? Checks { get; init; }
+
+    /// <summary>True until those checks have ended.</summary>
+    [JsonIgnore]
+    public bool HasChecksLeft => Checks is { Stage: not RunCheckStage.Done };
+
     /// <summary>True when the batch installs or restarts.</summary>
     [JsonIgnore]
     public bool Disturbs => Work?.TakesTurns() is true;

@@ -21,6 +21,10 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WatchOnly { get; init; }
 
+    /// <summary>True when its agent can check guests before and after a run.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ChecksClients { get; init; }
+
     /// <summary>Reads them from an inventory; null without one.</summary>
     public static ProtectionMeans? Of(Inventory? inventory)
     {
@@ -39,6 +43,7 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
             RunsUpdateCommands = Capability.Has(inventory, Capability.UpdateCommands),
             Downloads = Capability.Has(inventory, Capability.Downloads) && !watchesOnly,
             WatchOnly = watchesOnly,
+            ChecksClients = Capability.Has(inventory, Capability.ClientChecks),
         };
     }
 }

@@ -18,6 +18,10 @@ public sealed record Ticket(JobId Id, string Machine, IReadOnlyList<string> Grou
 
     /// <summary>True for a node's take-down, which obeys limits but not <see cref="Group.After"/>.</summary>
     public bool IsUnordered { get; init; }
+
+    /// <summary>True for work that can't begin yet. Later groups wait for it, but it takes no room in its own.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TakesNoRoom { get; init; }
 }
 
 /// <summary>The part of the line that belongs to one batch, or to one cluster's campaign.</summary>
@@ -81,6 +85,10 @@ public sealed record GroupLine
             if (first is not null && !ticket.IsUnordered)
             {
                 waits[ticket.Id] = $"group {first}, which goes first";
+            }
+            else if (ticket.TakesNoRoom)
+            {
+                waits[ticket.Id] = "its turn";
             }
             else if (room.Lacks(ticket, hasRoom: false) is { } reason)
             {

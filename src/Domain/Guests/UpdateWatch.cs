@@ -25,6 +25,10 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOfRestart { get; init; }
 
+    /// <summary>True when <see cref="Update"/> is the health check after a run: the cause is probably in another guest.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAfterRun { get; init; }
+
     /// <summary>Later work on the machine that is in question together with <see cref="Update"/>; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<JobId>? Joined { get; init; }
@@ -39,7 +43,11 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
 
     /// <summary>The failure that stays in sight; null unless the machine is worse.</summary>
     [JsonIgnore]
-    public FailedPatch? Failure => Problem is null ? null : new(Update, new(JobCode.ProbeFailed, Problem));
+    public FailedPatch? Failure => Problem is null ? null : new(Update, new(Code, Problem));
+
+    /// <summary>The code of <see cref="Failure"/>.</summary>
+    [JsonIgnore]
+    public string Code => IsAfterRun ? JobCode.WorseAfterRun : JobCode.ProbeFailed;
 
     /// <summary>Says why schedules and campaigns leave the machine alone; null unless it is worse.</summary>
     public Refusal? LeftAlone(string name)
@@ -47,6 +55,11 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
         if (!IsWorse)
         {
             return null;
+        }
+
+        if (IsAfterRun)
+        {
+            return new(StillWorse, $"{name} fails its health checks since an earlier run. Fix it, or accept its state on its page.");
         }
 
         return new(StillWorse, $"{name} is worse since update {Update}. Fix it, roll it back, or accept its state on its page.");

@@ -17,6 +17,8 @@ public static class JobNeeds
         new(Capability.PointRemoval, "the removal of a restore point", JobCode.UnsupportedJob, job => job is RemoveRestorePoints),
         new(Capability.RestartProbes, "probes around the restart of a host", JobCode.UnsupportedJob,
             job => job.Protection?.Look is { IsAroundRestart: true }),
+        new(Capability.ClientChecks, "the health check after a run", JobCode.UnsupportedJob,
+            job => job.Protection?.Look is { IsAfterRun: true }),
         new(Capability.Protection, "snapshots, backups and probes", JobCode.NoProtection,
             job => job is ProtectionJob || job.Protection?.Policy.IsRequired() is true),
         new(Capability.BackupRetention, "keep_backups", JobCode.UnsupportedJob, KeepsMoreBackups),

@@ -316,6 +316,14 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             "Fix it, or open its page to roll it back or accept its state.", FailureHelp.CheckAgain),
         ["worse-after-restart"] = new("is worse than before its restart",
             "Fix what the probes found. If an update is the cause, its page offers the snapshot from before.", FailureHelp.RunChecks),
+        ["worse-after-run"] = new("fails its health checks since a run changed other guests",
+            "Check the guests that it depends on, then restart its failing service. Its own rollback would not help.",
+            FailureHelp.CheckAgain)
+        {
+            Note = "It is checked again until it recovers. Until then, or until you accept its state, schedules skip it.",
+        },
+        ["provider-failing"] = new("was skipped, because a guest that it depends on is failing",
+            "Fix that guest. The next run tries again."),
         ["restart-postponed"] = new("was not restarted this time", "Nothing has to be done. The next run of its schedule tries again.")
         {
             Note = "For example, a job runs there.",
@@ -377,7 +385,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
     /// <summary>Says a failure in one line that begins with the machine's name and names the cause once.</summary>
     public static string Line(string machine, Refusal failure) => failure.Code switch
     {
-        JobCode.RolledBack or JobCode.ProbeFailed or JobCode.WorseAfterRestart => $"{machine}: {failure.Message}",
+        JobCode.RolledBack or JobCode.ProbeFailed or JobCode.WorseAfterRestart or JobCode.WorseAfterRun => $"{machine}: {failure.Message}",
         JobCode.NoProtection => $"{machine} was not updated: {failure.Message}",
         _ => $"{machine} {Of(failure.Code).Cause}: {WithoutScriptCure(failure.Message)}",
     };

@@ -175,13 +175,26 @@ public sealed record OperationRecord : PatchOptions
         init => origin = value;
     }
 
-    /// <summary>True for the dry run of a schedule that only checks for updates, and for a download that the server starts.</summary>
+    /// <summary>True for the checks of a schedule, for updates or of health, and for a download that the server starts.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsScheduledCheck { get; init; }
 
     /// <summary>True for a check or download that nobody has just asked for. It is not audited, and is kept for three days.</summary>
     [JsonIgnore]
     public bool IsRoutine => Mode is PatchMode.DryRun && (Origin is OperationOrigin.Automatic || IsScheduledCheck);
+
+    /// <summary>True for a health check before or after a scheduled run.</summary>
+    [JsonIgnore]
+    public bool IsCheckOfRun => IsScheduledCheck && Kind is OperationKind.ProtectionStep;
+
+    /// <summary>True for such a check that has found its guest broken, also if it has repaired the guest.</summary>
+    [JsonIgnore]
+    public bool HasFoundDamage => IsCheckOfRun && Work is WorkKind.Probe
+        && (Failure?.Code is JobCode.WorseAfterRun || (Status is OperationStatus.Succeeded && Warning is not null));
+
+    /// <summary>Of a health check after a run that changed none of the guest's known providers: the other guests that it changed.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? ChangedByRun { get; init; }
 
     /// <summary>When it was asked for, by the server's clock.</summary>
     public required DateTimeOffset CreatedAt { get; init; }

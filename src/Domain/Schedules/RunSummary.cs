@@ -99,7 +99,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
             Cause = CauseOf(run, machines),
             AnsweredBy = run.AnsweredBy,
             EndedAt = run.EndedAt,
-            Text = Describe() + SecondTries.Summary(run),
+            Text = Describe() + SecondTries.Summary(run) + RunHealth.Summarize(run),
         };
 
         string Describe()

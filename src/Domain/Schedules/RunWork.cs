@@ -57,8 +57,14 @@ public static class RunWork
     }
 
     /// <summary>Shows how far the targets of a running batch are.</summary>
+    /// <param name="run">The run.</param>
+    /// <param name="batch">Its batch.</param>
+    /// <param name="statuses">The status of each target of the batch.</param>
+    /// <param name="waits">What its targets wait for.</param>
+    /// <param name="unsuccessful">Its operations that have failed or were called off, for their reasons.</param>
     public static ScheduleRun Progress(
-        ScheduleRun run, BatchState batch, IReadOnlyList<OperationStatus?> statuses, IReadOnlyDictionary<JobId, string>? waits)
+        ScheduleRun run, BatchState batch, IReadOnlyList<OperationStatus?> statuses, IReadOnlyDictionary<JobId, string>? waits,
+        IReadOnlyDictionary<JobId, OperationRecord> unsuccessful)
     {
         var known = batch.Targets.Zip(statuses).ToDictionary(pair => pair.First.Operation);
         return run.WithOpen(target =>
@@ -67,6 +73,11 @@ public static class RunWork
             if (inBatch.Refusal is { } refusal)
             {
                 return target.Skip(refusal) with { Work = null };
+            }
+
+            if (unsuccessful.TryGetValue(inBatch.Operation, out var ended))
+            {
+                return EndedBy(target, ended);
             }
 
             var waitsFor = waits?.GetValueOrDefault(inBatch.Operation);

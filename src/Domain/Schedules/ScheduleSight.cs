@@ -84,7 +84,14 @@ public static class ScheduleSight
             return null;
         }
 
-        return run with { Targets = seen, Reason = reason, Unaffected = seesAll ? run.Unaffected : 0 };
+        var results = run.CheckResults?.Where(result => sight.Sees(result.Cluster)).ToArray();
+        return run with
+        {
+            Targets = seen,
+            Reason = reason,
+            Unaffected = seesAll ? run.Unaffected : 0,
+            CheckResults = results is [] ? null : results,
+        };
     }
 
     /// <summary>A reason without the names and numbers that can be those of other clusters.</summary>
@@ -95,7 +102,7 @@ public static class ScheduleSight
             Ring.Stopped => "Machines have failed in the schedule that tests its updates.",
             Ring.Unknown => "Machines of the schedule that tests its updates do not report.",
             "too-many-targets" => "It selects too many machines.",
-            "waiting" => "It waits for its turn in a group.",
+            "waiting" => "It waits for its turn.",
             "group-stopped" => "Too many machines of its group, or of a group before it, have failed.",
             _ => null,
         };

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
@@ -65,6 +66,10 @@ public sealed record ScheduleRun(JobId Id, Schedule Schedule, Period Window, Dat
     /// <summary>The batch of its work, once <see cref="Batch"/> is that of its <see cref="SecondTries"/>; null until then.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? FirstBatch { get; init; }
+
+    /// <summary>The guests that the health checks after it have found broken or have repaired; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RunCheckResult>? CheckResults { get; init; }
 
     /// <summary>The number of rounds of dry runs so far.</summary>
     public int Round { get; init; }

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Dependencies;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
@@ -59,7 +60,7 @@ public static class SecondTries
     }
 
     /// <summary>The batch of the second tries. Its id follows from that of the first, so the tasks of both are known as one run.</summary>
-    public static JobId BatchAfter(JobId first) => first.Derive("second-try");
+    public static JobId BatchAfter(JobId first) => RunChanges.DeriveSecondTries(first);
 
     /// <summary>Lists a run's targets without the second tries, each with its second try; null where it has none.</summary>
     public static IEnumerable<(RunTarget First, RunTarget? Second)> Paired(ScheduleRun run)

@@ -53,6 +53,11 @@ public static class WatchLedger
             return AfterProbes(known, ended, failed, now);
         }
 
+        if (ended is { IsCheckOfRun: true, Evidence.StillFailing: [_, ..] afterRun } && source is SourceName.Packages)
+        {
+            return AfterRun(known, ended, afterRun, now);
+        }
+
         // The probes after the restart of its host. No other look reports the probes from before.
         if (ended is { Work: WorkKind.Probe, Evidence: { Before: not null, StillFailing: { } afterHost } } && source is SourceName.Packages)
         {
@@ -84,6 +89,29 @@ public static class WatchLedger
         // A person may have fixed it.
         var isByPerson = ended is { Origin: OperationOrigin.Person, Kind: OperationKind.Patch or OperationKind.Reboot };
         return isByPerson ? Soon(known, now) : known;
+    }
+
+    // The guest's own update is only blamed when a service fails that this update has restarted.
+    private static UpdateWatch? AfterRun(UpdateWatch? known, OperationRecord check, IReadOnlyList<ProbeResult> failing, DateTimeOffset now)
+    {
+        if (known is not null && (known.IsWorse || failing.Any(probe => known.Probes.Contains(probe.Name))))
+        {
+            return AfterProbes(known, check, failing, now);
+        }
+
+        var problem = check.Failure?.Message ?? $"Health checks fail after a run: {CheckText.Summarize(failing)}.";
+        if (check.ChangedByRun is { } changed)
+        {
+            problem = $"{problem.TrimEnd('.')}. The run changed {string.Join(", ", changed)}.";
+        }
+
+        return Of(check, now) with
+        {
+            LookAt = now + ShortestPause,
+            Probes = Names(known, failing.Select(probe => probe.Name)),
+            Problem = Bounded(problem),
+            Joined = known is null ? null : [.. known.Updates.TakeLast(MostJoined)],
+        };
     }
 
     private static UpdateWatch? AfterProbes(
@@ -133,7 +161,7 @@ public static class WatchLedger
     }
 
     private static UpdateWatch Of(OperationRecord work, DateTimeOffset now) =>
-        new(work.Id, now, now, []) { IsOfRestart = InstallsNothing(work) };
+        new(work.Id, now, now, []) { IsOfRestart = InstallsNothing(work), IsAfterRun = work.IsCheckOfRun };
 
     private static bool InstallsNothing(OperationRecord work) =>
         work.Mode is not PatchMode.Apply || work.Findings is { Packages: [], Removed: [], Failed: [], Error: null };
@@ -164,6 +192,11 @@ public static class WatchLedger
         }
 
         var problem = $"Probes passed after the update, and failed later: {CheckText.Summarize(failing)}. It was not rolled back.";
+        if (known.IsAfterRun)
+        {
+            problem = $"Its services were restarted after a run, and failed again: {CheckText.Summarize(failing)}.";
+        }
+
         var names = Names(known, failing.Where(probe => !probe.IsOfType(CheckType.Machine)).Select(probe => probe.Name));
         return known with { Since = now, LookAt = now + ShortestPause, Probes = names, Problem = Bounded(problem) };
     }

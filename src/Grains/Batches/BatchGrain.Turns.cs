@@ -21,7 +21,8 @@ internal sealed partial class BatchGrain
     public async Task Withdraw(Dictionary<JobId, Refusal> reasons, bool alsoRunning)
     {
         var statuses = await Statuses();
-        await Store(BatchTurns.Refuse(stored.State, statuses, target => reasons.GetValueOrDefault(target.Operation)));
+        var withdrawn = BatchTurns.Refuse(stored.State, statuses, target => reasons.GetValueOrDefault(target.Operation));
+        await Store(BatchMachine.ForbidRepairs(withdrawn));
         var queued = reasons.Keys.Where(id => statuses.TryGetValue(id.Value, out var status)
             && (status is OperationStatus.Pending || (alsoRunning && status is OperationStatus.Running)));
         foreach (var some in queued.Chunk(AtOnce))
@@ -75,9 +76,11 @@ internal sealed partial class BatchGrain
         await ReadOutcomes(statuses, rules);
         var unstopped = BatchSources.StopAfterFailures(stored.State, statuses, outcomes);
         await Store(BatchTurns.Settle(unstopped, statuses, outcomes, rules, waits, clock.GetUtcNow()));
+        var order = await Turns.ReadOrder(stored.State, statuses);
         var tickets = BatchTurns.Tickets(stored.State, statuses);
-        var ofGroups = await GrainFactory.AskForTurn(rules, id.Value, tickets);
+        var ofGroups = await GrainFactory.AskForTurn(rules, id.Value, DependencyTurns.SortTickets(stored.State, order, tickets));
         var forTurns = BatchSources.Waits(stored.State, statuses, ofGroups);
+        Turns.AddWaits(stored.State, order, forTurns, unready.Keys);
         forTurns = CheckedRestarts.PutServerLast(stored.State, statuses, forTurns, rebootsOfServer, unready.Keys);
         waits = WithUnready(forTurns);
         await ShowAlone();

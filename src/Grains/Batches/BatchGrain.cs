@@ -9,6 +9,7 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Dependencies;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -24,6 +25,7 @@ internal sealed partial class BatchGrain(
     IOperationHistory history,
     PatchSettings settings,
     IOptions<NodeOptions> nodes,
+    DependencyCache dependencies,
     Announcer changes,
     TimeProvider clock,
     ILogger<BatchGrain> logger) : Grain, IBatchGrain
@@ -33,6 +35,12 @@ internal sealed partial class BatchGrain(
     private int pause;
 
     private GuestAgentRetries Retries => field ??= new(GrainFactory, clock);
+
+    private BatchGuests Guests => field ??= new(GrainFactory, dependencies, clock);
+
+    private DependencyTurns Turns => field ??= new(Guests, new(GrainFactory, history), clock);
+
+    private RunChecker Checker => field ??= new(GrainFactory, history, Guests, nodes.Value.GuestJobsAtOnce, clock);
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -177,6 +185,8 @@ internal sealed partial class BatchGrain(
             var rules = await GrainFactory.ReadGroups();
             if (await FindGroups(rules))
             {
+                await Store(await Turns.TakeTurnsIfNeeded(stored.State));
+                await Store(await Checker.Advance(stored.State));
                 await (stored.State.TakesTurns ? TakeTurns(rules) : StartAll());
             }
 
@@ -186,7 +196,7 @@ internal sealed partial class BatchGrain(
                 timer?.Dispose();
                 timer = null;
             }
-            else if (ReferenceEquals(before, stored.State) && !before.TakesTurns && !Retries.IsWaiting)
+            else if (ReferenceEquals(before, stored.State) && !before.TakesTurns && !before.HasChecksLeft && !Retries.IsWaiting)
             {
                 pause = TicksOfPause; // full outboxes empty slowly
             }
@@ -257,6 +267,11 @@ internal sealed partial class BatchGrain(
             if (stored.State.Restart is null && Retries.Start(found))
             {
                 return (target.Operation, false, null);
+            }
+
+            if (await Turns.RefuseIfProviderIsBroken(stored.State, target) is { } broken)
+            {
+                return (target.Operation, true, broken);
             }
 
             var entry = await Prepare(stored.State, target, found);

@@ -67,5 +67,6 @@ public sealed record BatchProgress(BatchState Batch, IReadOnlyList<OperationStat
 
     /// <summary>Whether nothing more will come.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
-    public bool IsDone => Batch.Targets.Zip(Statuses).All(one => one.First.Step is BatchStep.Refused || (one.First.Step is BatchStep.Started && one.Second?.IsFinal() is not false));
+    public bool IsDone => !Batch.HasChecksLeft && Batch.Targets.Zip(Statuses).All(one =>
+        one.First.Step is BatchStep.Refused || (one.First.Step is BatchStep.Started && one.Second?.IsFinal() is not false));
 }

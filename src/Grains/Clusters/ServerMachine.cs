@@ -11,7 +11,7 @@ public static class ServerMachine
     private static readonly Lazy<IReadOnlySet<string>> Own = new(ReadMacs);
 
     /// <summary>The addresses, in lower case with colons.</summary>
-    internal static IReadOnlySet<string> Macs => Own.Value;
+    public static IReadOnlySet<string> Macs => Own.Value;
 
     /// <summary>True when this process runs in the target.</summary>
     public static bool Is(Target target) => AgentRow.Of(target)?.MacAddresses?.Any(Macs.Contains) is true;

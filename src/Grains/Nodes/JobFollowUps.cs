@@ -38,7 +38,7 @@ internal sealed class JobFollowUps(
 
         var after = WatchLedger.Take(before, check);
         var hasStartedFailing = !before.IsWorse && after is { IsWorse: true };
-        if (hasStartedFailing && check.Evidence is { } evidence)
+        if (hasStartedFailing && !before.IsAfterRun && check.Evidence is { } evidence)
         {
             await suspects.HoldAfterLateFailure(before.Update, evidence);
         }

@@ -4,9 +4,11 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Dependencies;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -19,11 +21,22 @@ namespace NannyOrleans.Grains.Nodes;
 /// ledger lags behind.
 /// </summary>
 internal sealed class JobProtection(
-    NodeKey key, InventoryStore inventory, NodeLedgers ledgers, PatchSettings settings, IGrainFactory grains)
+    NodeKey key, InventoryStore inventory, NodeLedgers ledgers, PatchSettings settings, JobProviders providers, IGrainFactory grains)
 {
     private const int MaxTasksOfRun = 100;
 
     public async Task<Job> Complete(OutboxEntry entry)
+    {
+        var job = await CompleteOrder(entry);
+        if (Capability.Has(inventory.Latest.Report, Capability.ClientChecks))
+        {
+            return await providers.AddTo(job, entry.Operation);
+        }
+
+        return job.Protection is { } order ? job with { Protection = OlderAgents.RemoveUnknownChecks(order) } : job;
+    }
+
+    private async Task<Job> CompleteOrder(OutboxEntry entry)
     {
         var job = await AddUpdatesOfSameRun(entry);
         if (job is RebootGuest || (job is RebootHost && key.Cluster.IsMachine))
@@ -31,9 +44,9 @@ internal sealed class JobProtection(
             return job with { Protection = await CreateRestartOrder(entry.Operation) };
         }
 
-        if (job.Protection?.Look is { IsAfterRestart: true })
+        if (job.Protection?.Look is { IsAfterRestart: true } or { IsAfterRun: true })
         {
-            return await AddResultsBeforeReboot(entry);
+            return await AddEarlierResults(entry);
         }
 
         // An older agent would count all health checks, not only those of the restarted services.
@@ -99,7 +112,7 @@ internal sealed class JobProtection(
         return ProtectionScopes.OfRestart(restart, target, groups.Protections, await grains.GroupsOf(groups.Rules, target));
     }
 
-    private async Task<Job> AddResultsBeforeReboot(OutboxEntry after)
+    private async Task<Job> AddEarlierResults(OutboxEntry after)
     {
         var before = await grains.GetOperation(after.Operation.Follows!.Value).Get();
         return after.Job with { Protection = after.Job.Protection! with { Before = before?.Evidence?.Before } };

@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Advisories;
+using NannyOrleans.Grains.Dependencies;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Telemetry;
@@ -45,6 +46,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
         IAuditLog audit,
         IPackageLists lists,
         PatchSettings settings,
+        JobProviders providers,
         IOptions<NodeOptions> options,
         Instruments instruments,
         TimeProvider clock,
@@ -79,7 +81,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
         var scripts = new ScriptCompatibility(connection, settings);
         var holds = new JobHolds(store, rollbackGate, results, retry, settings, logger);
         var rules = new JobRuleRefresher(store, inventory, scripts, holds, results, retry, settings, options.Value, grains, logger);
-        var protection = new JobProtection(key, inventory, ledgers, settings, grains);
+        var protection = new JobProtection(key, inventory, ledgers, settings, providers, grains);
         var vmUpdates = new VmUpdateCoordinator(store, inventory, connection, vmSteps, results, retry, grains, clock);
         forwarder = new(store, results, grains, logger);
         dispatcher = new(

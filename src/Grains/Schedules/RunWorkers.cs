@@ -1,17 +1,23 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Dependencies;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Campaigns;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Schedules;
 
 /// <summary>Starts, follows and withdraws the work of a run, under the ids that the run has stored.</summary>
 internal sealed class RunWorkers(IGrainFactory grains, IOperationHistory history)
 {
+    // An ended operation does not change, so each one is read once.
+    private Dictionary<JobId, OperationRecord> unsuccessful = [];
+
     /// <summary>True when a batch has ended, or is long overdue: a host that died at work must not block all later runs.</summary>
     public static bool IsOver(BatchProgress batch, ScheduleRun run, DateTimeOffset now)
     {
@@ -22,16 +28,22 @@ internal sealed class RunWorkers(IGrainFactory grains, IOperationHistory history
 
         var lastStart = run.Open.Max(target => target.StartBy);
         var overdueAt = lastStart?.AddSeconds(2 * run.Schedule.Patch.TimeoutSeconds);
+        if (batch.Batch.HasChecksLeft)
+        {
+            overdueAt += RunCheckJobs.AllAfterTimeout;
+        }
+
         return now > overdueAt && !BatchMachine.HasWaiting(batch.Batch);
     }
 
     /// <summary>Starts the run's batch unless it exists, and withdraws the targets that have a reason.</summary>
-    public async Task<BatchProgress> Batch(ScheduleRun run, DateTimeOffset now)
+    public async Task<BatchProgress> Batch(ScheduleRun run, ScheduleContext context)
     {
+        var now = context.Now;
         var batch = grains.GetGrain<IBatchGrain>(run.Batch!.Value.Value);
         if (await batch.Get() is not { } known)
         {
-            await batch.Start(RunWork.Batch(run, now));
+            await batch.Start(await AddChecks(RunWork.Batch(run, now), run, context));
             return (await batch.Get())!;
         }
 
@@ -85,6 +97,49 @@ internal sealed class RunWorkers(IGrainFactory grains, IOperationHistory history
         }
 
         return patches;
+    }
+
+    /// <summary>Reads the operations of a running batch that have failed or were called off.</summary>
+    public async Task<IReadOnlyDictionary<JobId, OperationRecord>> ReadUnsuccessful(BatchProgress batch)
+    {
+        var ended = batch.Batch.Targets.Zip(batch.Statuses)
+            .Where(task => task.Second?.IsFinal() is true && task.Second is not OperationStatus.Succeeded);
+        var known = new Dictionary<JobId, OperationRecord>();
+        foreach (var id in ended.Select(task => task.First.Operation))
+        {
+            if ((unsuccessful.GetValueOrDefault(id) ?? await history.Find(id.Value)) is { } operation)
+            {
+                known[id] = operation;
+            }
+        }
+
+        unsuccessful = known;
+        return known;
+    }
+
+    /// <summary>Adds what the health checks after the run's present batch have found.</summary>
+    public async Task<ScheduleRun> AddCheckResults(ScheduleRun run, BatchState batch)
+    {
+        if (batch.Checks is null)
+        {
+            return run;
+        }
+
+        var query = new OperationQuery(OperationKind.ProtectionStep, 0, BatchState.MaxTargets)
+        {
+            Batch = RunChanges.DeriveChecksAfter(batch.Id!.Value),
+        };
+        return RunHealth.AddResults(run, RunCheckJobs.FindResults((await history.List(query)).Operations));
+    }
+
+    private async Task<BatchState> AddChecks(BatchState batch, ScheduleRun run, ScheduleContext context)
+    {
+        if (RunHealth.FindClusters(batch, run) is not [_, ..] clusters)
+        {
+            return batch;
+        }
+
+        return batch with { Checks = RunHealth.Begin(run, await grains.ReadMembers(context.Groups, clusters), context) };
     }
 
     private async Task<Outcome<CampaignState>> Campaign(ScheduleRun run, RunTarget[] hosts)

@@ -197,7 +197,7 @@ internal sealed partial class ScheduleGrain(
 
         if (run.Status is RunStatus.Planning)
         {
-            return await Plan(run, context.Now);
+            return await Plan(run, context);
         }
 
         if (run.Status is RunStatus.Running)
@@ -290,9 +290,10 @@ internal sealed partial class ScheduleGrain(
         return new RunProtection(schedule, fleet, scopes).Skip(targets);
     }
 
-    private async Task<ScheduleState> Plan(ScheduleRun run, DateTimeOffset now)
+    private async Task<ScheduleState> Plan(ScheduleRun run, ScheduleContext context)
     {
-        var batch = await Workers.Batch(run, now);
+        var now = context.Now;
+        var batch = await Workers.Batch(run, context);
         if (!RunWorkers.IsOver(batch, run, now))
         {
             return State;
@@ -333,11 +334,11 @@ internal sealed partial class ScheduleGrain(
             return ScheduleMachine.End(State, hosts, await Workers.Operations(run), now);
         }
 
-        var batch = await Workers.Batch(run, now);
+        var batch = await Workers.Batch(run, context);
         if (RunWorkers.IsOver(batch, run, now))
         {
             var operations = await Workers.Operations(run);
-            var ended = run.WithOpen(RunWork.Results(batch.Batch, operations));
+            var ended = await Workers.AddCheckResults(run.WithOpen(RunWork.Results(batch.Batch, operations)), batch.Batch);
 
             // An older silo does not know that a second try is only for some packages.
             if (!batch.Batch.Cancelled && SecondTries.AreDue(ended, operations) && !await GrainFactory.MustUpdatesWait())
@@ -349,7 +350,7 @@ internal sealed partial class ScheduleGrain(
         }
 
         var before = Shown!;
-        progress = RunWork.Progress(run, batch.Batch, batch.Statuses, batch.Waits);
+        progress = RunWork.Progress(run, batch.Batch, batch.Statuses, batch.Waits, await Workers.ReadUnsuccessful(batch));
         if (!progress.Targets.SequenceEqual(before.Targets))
         {
             changes.Say(new(ChangeKind.Schedules));

@@ -132,10 +132,23 @@ public sealed record GuestSeen(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasNoShell { get; init; }
 
+    /// <summary>The <c>order</c> of its <c>startup</c> option; null when it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? StartupOrder { get; init; }
+
+    /// <summary>The addresses that it has used, or that have used it, in the last two weeks; null when none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<GuestPeer>? Peers { get; init; }
+
+    /// <summary>Its last known addresses while <see cref="Addresses"/> has none, such as during a reboot; null otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? LastAddresses { get; init; }
+
     internal bool HasGaps() => (Os?.IdLike.Any(id => id is null) ?? false) || (Disks?.Any(one => one is null) ?? false)
         || (Networks?.Any(one => one is null) ?? false) || (Addresses?.Any(one => one is null) ?? false)
             || (Tags?.Any(one => one is null) ?? false)
-        || Snapshots?.All(RestorePoint.IsSound) is false || OldCode?.HasGaps() is true;
+        || Snapshots?.All(RestorePoint.IsSound) is false || OldCode?.HasGaps() is true
+        || (Peers is not null && !GuestPeer.AreSound(Peers)) || LastAddresses?.Any(address => address is null) is true;
 }
 
 /// <summary>A disk or mount point.</summary>

@@ -20,7 +20,7 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
         await writes.Write(async (database, audit) =>
         {
             isNew = await Insert(database, operation, overAlive: false) > 0;
-            if (isNew && !operation.IsRoutine)
+            if (isNew && IsAudited(operation))
             {
                 audit.Add(HistoryEntries.Queued(operation));
             }
@@ -38,7 +38,7 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
         {
             if (await Insert(database, operation, overAlive: true) > 0)
             {
-                if (!operation.IsRoutine)
+                if (IsAudited(operation))
                 {
                     audit.Add(HistoryEntries.Ended(operation, reporter, clock.GetUtcNow()));
                 }
@@ -192,6 +192,10 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
     private const string TimedOut = "Timeout";
     internal const string Check = "Check"; // no kind of an operation: lists of patches do not have them
     private const string UpgradeCheckKind = "UpgradeCheck"; // the same for lists of diagnoses
+
+    // Each run checks all guests twice, which would bury what people have done.
+    private static bool IsAudited(OperationRecord operation) =>
+        !operation.IsRoutine && (!operation.IsCheckOfRun || operation.HasFoundDamage);
 
     private static string KindOf(OperationRecord operation) => operation switch
     {

@@ -234,7 +234,7 @@ public sealed class InventoryCollectorTests : IDisposable
         collector.NoteWork(new(100));
 
         Assert.Equal("rocky", (await Only()).Os?.Id);
-        Assert.Equal((2, 1), (host.Calls("lxc-attach"), host.Calls("lxc-info")));
+        Assert.Equal((3, 1), (host.Calls("lxc-attach"), host.Calls("lxc-info"))); // os-release twice, and resolv.conf
     }
 
     [Fact]

@@ -27,6 +27,9 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
         var cluster = Some.Cluster();
         MemberSeen[] members = [.. staged.Select(host => new MemberSeen(NodeName.Parse(host.Name), true, 1))];
         var guestsByHost = staged.ToDictionary(host => host, host => host.Guests.Select(Container).ToArray());
+        var addresses = guestsByHost.Values.SelectMany(guests => guests).ToLookup(guest => guest.Name, guest => guest.PrimaryAddress!);
+        guestsByHost = guestsByHost.ToDictionary(
+            host => host.Key, host => Array.ConvertAll(host.Value, guest => WithPeers(guest, addresses)));
         foreach (var (host, guests) in guestsByHost)
         {
             var peer = hosts[host.Name] = await HostPeer.Register(admin, cluster, host.Name, name);
@@ -82,6 +85,20 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
             Snapshots = [],
             Disks = [new("rootfs", $"local-zfs:subvol-{vmid}-disk-0", 8L << 30, "/")],
         });
+    }
+
+    // The guests that use each other, wherever a scene has both.
+    private static GuestSeen WithPeers(GuestSeen guest, ILookup<string, string> addresses)
+    {
+        (string Dependent, string Provider, string Kind, int Port)[] uses =
+        [
+            ("caddy", "pihole", GuestPeer.Resolver, 0), ("nextcloud", "pihole", GuestPeer.Resolver, 0),
+            ("caddy", "nextcloud", GuestPeer.Server, 80), ("caddy", "gitea", GuestPeer.Server, 3000),
+            ("nextcloud", "postgres", GuestPeer.Server, 5432), ("gitea", "postgres", GuestPeer.Server, 5432),
+        ];
+        var peers = uses.Where(use => use.Dependent == guest.Name && addresses.Contains(use.Provider))
+            .Select(use => new GuestPeer(use.Kind, addresses[use.Provider].First()) { Port = use.Port });
+        return guest with { Peers = [.. peers] };
     }
 
     private async Task Report(StagedHost host, MemberSeen[] members, GuestSeen[] guests)

@@ -15,6 +15,7 @@ namespace NannyOrleans.Scenarios.Tests.Support;
 internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHost host) : IAgentSession
 {
     private readonly AgentId id = AgentId.Parse(Ulid.NewUlid().ToString());
+    private DateTimeOffset? askedAt;
     private SessionTicket ticket = null!;
     private IAgentSession reference = null!;
 
@@ -33,6 +34,9 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
 
     /// <summary>Called when the server requests an inventory, before the agent answers.</summary>
     public Action<Discover>? OnDiscover { get; set; }
+
+    /// <summary>Whether its inventories name the server's last request for one, as those of a real agent do.</summary>
+    public bool EchoesRequests { get; set; }
 
     private string ClusterName => $"lab-{key.Cluster.Value[^8..]}";
 
@@ -92,6 +96,7 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
     public Task Discover(Discover ask)
     {
         OnDiscover?.Invoke(ask);
+        askedAt = EchoesRequests ? ask.AskedAt : null;
         fleet.Start(ReportInventory).Ignore();
         return Task.CompletedTask;
     }
@@ -109,6 +114,7 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
     private async Task ReportInventory()
     {
         var inventory = host.Inventory(ClusterName);
+        inventory = inventory with { AskedAt = askedAt ?? inventory.AskedAt };
         if (Rollbacks is not null)
         {
             inventory = inventory with { Capabilities = [Capability.Protection, Capability.Rollbacks] };

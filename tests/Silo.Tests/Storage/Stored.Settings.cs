@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Notifications;

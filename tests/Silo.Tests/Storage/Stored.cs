@@ -408,6 +408,7 @@ internal static partial class Stored
             Accepts = true,
             Only = ["nginx"],
             ExploitedOnly = true,
+            ChangedByRun = ["db"],
             Undoes = [new(Whole.Id, "packages", [new("shop", "2")])],
         },
         ["batch-state"] = new BatchState
@@ -431,6 +432,7 @@ internal static partial class Stored
             TakesTurns = true,
             Alone = Running,
             DownloadBatch = Running.Id,
+            Checks = new(RunCheckStage.After, Noon) { Repairable = ["c0123456789abcdef-lxc-100"] },
             Restart = "Kernel",
             Targets =
             [
