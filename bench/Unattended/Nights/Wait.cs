@@ -5,7 +5,7 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 /// <summary>Polls for conditions, slowly enough not to load the server.</summary>
 internal static class Wait
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(30);
 
     public static async Task Until(string what, Func<Task<bool>> condition, CancellationToken cancellationToken)
     {

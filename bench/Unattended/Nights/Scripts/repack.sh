@@ -42,7 +42,7 @@ link_fault() {
         lib* | zlib*) find usr/lib -mindepth 2 -maxdepth 2 -type f -name 'lib*.so*' -exec patchelf --add-needed "$fault" {} + ;;
         *)
             for program in $PROGRAMS; do
-                find usr -type f -perm -100 -name "$program" ! -path 'usr/share/*' -exec patchelf --add-needed "$fault" {} +
+                find usr -type f -perm -100 -name "$program" -exec grep -qa '^.ELF' {} \; -exec patchelf --add-needed "$fault" {} +
             done
             ;;
     esac
