@@ -34,7 +34,7 @@ public sealed class CheckTextTests
     public void Any_text_survives_reading_and_printing()
     {
         string[] words =
-            ["site", "on", "port", "tcp", "unit", "status", "failed:", "80", "080", "-1", "99999999999", "", "gone", "of", "start"];
+            ["site", "server", "on", "port", "tcp", "unit", "status", "failed:", "80", "080", "-1", "99999999999", "", "gone", "of", "start"];
         var random = new Random(1);
         for (var round = 0; round < 20_000; round++)
         {
@@ -49,7 +49,7 @@ public sealed class CheckTextTests
     {
         foreach (var type in Enum.GetValues<CheckType>().Except([CheckType.Other]))
         {
-            CheckId[] forms = [new(type), new(type, "IPv4"), new(type, Port: 80)];
+            CheckId[] forms = [new(type), new(type, "IPv4"), new(type, Port: 80), new(type, "SMTP", 25)];
             Assert.Contains(forms, id => CheckText.ReadId($"{id}") == id);
         }
 

@@ -32,7 +32,7 @@ internal sealed class ClientChecks(
     /// <summary>The port that DNS queries go to.</summary>
     public int DnsPort { get; init; } = 53;
 
-    /// <summary>Finds the sites, DNS server and mail servers, and reports how they answer.</summary>
+    /// <summary>Finds the sites, DNS server and other known servers, and reports how they answer.</summary>
     public async Task<HealthResult[]> Discover()
     {
         var sites = CreateSiteChecks(observed.Names.Sites);
@@ -72,7 +72,7 @@ internal sealed class ClientChecks(
         return request.Id.Type switch
         {
             CheckType.Site => await sites.Discover(request, listeners[0], network, FirstTimeout),
-            CheckType.MailGreeting => await MailGreeting.Check(network, request.Id.Port, FirstTimeout, stopping) is null ? request : null,
+            CheckType.Greeting => await Greeting.Discover(request, network, FirstTimeout, stopping),
             _ => await CreateDnsChecks(network, FirstTimeout).Discover(request, observed.Names.Forwarder),
         };
     }
@@ -89,7 +89,7 @@ internal sealed class ClientChecks(
         var isStillHarmless = old.Id.Type switch
         {
             CheckType.Site => listeners.All(RequestRules.MayBeSite),
-            CheckType.MailGreeting => listeners.All(RequestRules.IsMailServer),
+            CheckType.Greeting => listeners.All(listener => RequestRules.FindGreetingProtocol(listener) == old.Id.Name),
             _ => true,
         };
         if (listeners is [] || !isStillHarmless)
@@ -101,7 +101,7 @@ internal sealed class ClientChecks(
         var result = old.Id.Type switch
         {
             CheckType.Site => await sites.Repeat(old, listeners[0], network, LaterTimeout),
-            CheckType.MailGreeting => new(old.Id, await MailGreeting.Check(network, old.Id.Port, LaterTimeout, stopping)),
+            CheckType.Greeting => await Greeting.Repeat(old, network, LaterTimeout, stopping),
             _ => await CreateDnsChecks(network, LaterTimeout).Repeat(old),
         };
 

@@ -77,8 +77,8 @@ public enum CheckType
     /// <summary>The machine's own DNS server resolves a real name for clients on the network.</summary>
     DnsLookup,
 
-    /// <summary>An SMTP, IMAP or POP3 server sends its greeting.</summary>
-    MailGreeting,
+    /// <summary>A server completes the first step of the protocol in <see cref="CheckId.Name"/>, such as SMTP or MQTT.</summary>
+    Greeting,
 }
 
 /// <summary>Identifies one health check of a machine. <see cref="CheckText"/> converts it to and from its released name.</summary>
@@ -124,7 +124,7 @@ public sealed record CheckId(CheckType Type, string Name = "", int Port = 0)
     public bool IsUserUnit => Type is CheckType.Unit && Name.Contains('/');
 
     /// <summary>True for a check that sends a request as a client would.</summary>
-    public bool IsRequest => Type is CheckType.Site or CheckType.DnsServer or CheckType.DnsLookup or CheckType.MailGreeting;
+    public bool IsRequest => Type is CheckType.Site or CheckType.DnsServer or CheckType.DnsLookup or CheckType.Greeting;
 
     /// <summary>True for a check of the machine's network configuration.</summary>
     public bool IsNetworkState =>

@@ -39,7 +39,6 @@ public static class CheckText
         (CheckType.TcpPort, "tcp port "),
         (CheckType.UdpPort, "udp port "),
         (CheckType.Site, "site on port "),
-        (CheckType.MailGreeting, "mail server on port "),
     ];
 
     private static readonly (CheckType Type, string Prefix)[] NamePrefixes =
@@ -84,6 +83,11 @@ public static class CheckText
             return $"site {id.Name}{OnPort}{id.Port}";
         }
 
+        if (id.Type is CheckType.Greeting)
+        {
+            return $"{id.Name} server{OnPort}{id.Port}";
+        }
+
         if (Array.Find(PortPrefixes, known => known.Type == id.Type).Prefix is { } portPrefix)
         {
             return $"{portPrefix}{id.Port}";
@@ -124,6 +128,11 @@ public static class CheckText
         if (name.Split(' ') is ["site", not "" and var site, "on", "port", var number] && ReadNumber(number) is { } sitePort)
         {
             return CheckId.Site(sitePort, site);
+        }
+
+        if (name.Split(' ') is [var protocol, "server", "on", "port", var text] && ReadNumber(text) is { } serverPort)
+        {
+            return new(CheckType.Greeting, protocol, serverPort);
         }
 
         return new(CheckType.Other, name);
@@ -186,7 +195,7 @@ public static class CheckText
             (CheckType.Container, FailureType.Gone) => $"{id} stopped running",
             (CheckType.Container, FailureType.Failed) => failure!.Detail is "unhealthy" ? $"{id} is unhealthy" : $"{id} {failure}",
             (CheckType.Docker, FailureType.Gone) => "the Docker engine stopped running",
-            (CheckType.Site or CheckType.DnsServer or CheckType.MailGreeting, _) => $"the {id} stopped answering",
+            (CheckType.Site or CheckType.DnsServer, _) or (CheckType.Greeting, FailureType.NoAnswer) => $"the {id} stopped answering",
             (CheckType.DnsLookup, _) => $"the DNS server stopped resolving {id.Name}",
             (CheckType.Forwarding, _) => $"{id} is off",
             (CheckType.DefaultRoute or CheckType.Address or CheckType.Route, FailureType.Gone) => $"the {id} is gone",

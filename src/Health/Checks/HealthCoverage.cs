@@ -30,7 +30,7 @@ public sealed record HealthCoverage(IReadOnlyList<string> Checked, IReadOnlyList
         Add(lines, "Containers are running", FindIds(passed, CheckType.Container).Select(id => id.Name));
         Add(lines, "Ports are open", passed.Where(result => result.Id.IsPort).Select(result => NamePort(result.Id)));
         Add(lines, "Sites answer", FindIds(passed, CheckType.Site).Select(NameSite));
-        Add(lines, "Mail servers send their greeting", FindIds(passed, CheckType.MailGreeting).Select(id => $"port {id.Port}"));
+        Add(lines, "Servers greet their clients", FindIds(passed, CheckType.Greeting).Select(id => $"{id.Name} on port {id.Port}"));
         Add(lines, "The DNS server resolves", passed.Select(NameQuery));
         Add(lines, "The network is unchanged", passed.Select(NameNetworkState));
         Add(lines, "Firewall chains keep their rules", FindIds(passed, CheckType.FirewallChain).Select(id => id.Name));

@@ -19,7 +19,7 @@ public static class OlderAgents
         return id.Type switch
         {
             CheckType.Site or CheckType.DnsServer or CheckType.Forwarding => Capability.AnswerProbes,
-            CheckType.Boot or CheckType.DnsLookup or CheckType.MailGreeting => Capability.ClientChecks,
+            CheckType.Boot or CheckType.DnsLookup or CheckType.Greeting => Capability.ClientChecks,
             CheckType.Address or CheckType.Route or CheckType.FirewallChain => Capability.ClientChecks,
             _ => null,
         };

@@ -27,7 +27,7 @@ public sealed class RequestPlan(MachineObservation observed, Protection policy)
         return listener.Container is null ? scheme : PlainText.Of($"{scheme} {listener.InnerPort} {listener.Container}", 99);
     }
 
-    /// <summary>Lists the default sites, DNS queries and mail servers to try before a change, each with the kind of its port.</summary>
+    /// <summary>Lists the default sites, DNS queries and greetings to try before a change, each with the kind of its port.</summary>
     public IEnumerable<HealthResult> ListFirstRequests()
     {
         var results = observed.Results.DistinctBy(result => result.Id).ToDictionary(result => result.Id);
@@ -111,7 +111,7 @@ public sealed class RequestPlan(MachineObservation observed, Protection policy)
     public IPAddress[] ListAddresses(CheckId request, Listener[] listeners)
     {
         var local = listeners.SelectMany(listener => listener.ListLocalAddresses());
-        if (request.Name is "")
+        if (request.Name is "" || request.Type is CheckType.Greeting)
         {
             return [.. local.Distinct()];
         }
@@ -134,7 +134,8 @@ public sealed class RequestPlan(MachineObservation observed, Protection policy)
         }
 
         // Proxmox's templates run a Postfix on localhost in every container, and no client depends on that one.
-        var isPublicMailServer = listeners.All(RequestRules.IsMailServer) && listeners.Any(listener => !listener.IsLoopback);
-        return isPublicMailServer ? [new(CheckType.MailGreeting, Port: port)] : [];
+        var protocols = listeners.Select(RequestRules.FindGreetingProtocol).Distinct().ToArray();
+        var isPublic = listeners.Any(listener => !listener.IsLoopback);
+        return isPublic && protocols is [{ } protocol] ? [new(CheckType.Greeting, protocol, port)] : [];
     }
 }

@@ -17,8 +17,8 @@ public static class RequestRules
     private static readonly string[] ApplicationServers =
         ["gunicorn", "uvicorn", "daphne", "hypercorn", "granian", "puma", "unicorn", "next-server"];
 
-    private static readonly string[] MailServers =
-        ["master", "smtpd", "postscreen", "exim", "sendmail", "dovecot", "imap-login", "pop3-login"];
+    private static readonly string[] SmtpServers = ["master", "smtpd", "postscreen", "exim", "sendmail"];
+    private static readonly string[] MailboxServers = ["dovecot", "imap-login", "pop3-login"];
 
     // The engines' own processes are listed because only the list of containers shows what is behind their ports.
     private static readonly string[] OtherPrograms =
@@ -56,9 +56,23 @@ public static class RequestRules
     public static bool IsDnsServer(Listener listener) =>
         listener is { Protocol: "udp", Port: 53, Program: not "" } && !IsOneOf(OtherPrograms, listener);
 
-    /// <summary>True for a known mail server on a standard port. It speaks first, so the check only has to say goodbye.</summary>
-    public static bool IsMailServer(Listener listener) =>
-        listener is { Protocol: "tcp", Port: 25 or 110 or 143 or 465 or 587 or 993 or 995 } && IsOneOf(MailServers, listener);
+    /// <summary>Names the protocol of a known server on its standard port, whose first step is harmless; null for any other socket.</summary>
+    public static string? FindGreetingProtocol(Listener listener)
+    {
+        (string Protocol, string[] Programs) known = listener.InnerPort switch
+        {
+            21 => ("FTP", ["vsftpd", "proftpd", "pure-ftpd"]),
+            22 => ("SSH", ["sshd", "dropbear"]),
+            25 or 465 or 587 => ("SMTP", SmtpServers),
+            110 or 995 => ("POP3", MailboxServers),
+            143 or 993 => ("IMAP", MailboxServers),
+            445 => ("SMB", ["smbd"]),
+            873 => ("rsync", ["rsync"]),
+            1883 or 8883 => ("MQTT", ["mosquitto"]),
+            _ => ("", []),
+        };
+        return listener.Protocol is "tcp" && IsOneOf(known.Programs, listener) ? known.Protocol : null;
+    }
 
     private static bool IsOneOf(string[] programs, Listener listener) =>
         Array.Exists(programs, program => listener.Program.StartsWith(program, StringComparison.Ordinal));

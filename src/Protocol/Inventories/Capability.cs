@@ -21,7 +21,7 @@ public static class Capability
     /// <summary>Probing sites, name servers and forwarding.</summary>
     public const string AnswerProbes = "answer-probes";
 
-    /// <summary>Checking named sites, DNS lookups, mail greetings, addresses, routes and firewall rules, and checking after a run.</summary>
+    /// <summary>Checking named sites, DNS lookups, greetings, addresses, routes and firewall rules, and checking after a run.</summary>
     public const string ClientChecks = "client-checks";
 
     /// <summary>Remembering its rollbacks, and reporting them after every connect.</summary>

@@ -259,23 +259,36 @@ public sealed class ClientChecksTests
     }
 
     [Theory]
-    [InlineData("220 mail.lan ESMTP\r\n", "QUIT\r\n", true)]
-    [InlineData("* OK Dovecot ready.\r\n", "a LOGOUT\r\n", true)]
-    [InlineData("421 Service not available\r\n", "", false)]
-    public async Task A_mail_server_must_greet_and_is_only_told_goodbye(string greeting, string heard, bool passes)
+    [InlineData("SMTP", "220 mail.lan ESMTP\r\n", "QUIT\r\n", null)]
+    [InlineData("IMAP", "* OK Dovecot ready.\r\n", "a LOGOUT\r\n", null)]
+    [InlineData("SSH", "SSH-2.0-OpenSSH\r\n", "", null)]
+    [InlineData("FTP", "421 Service not available\r\n", "", "no answer")]
+    [InlineData("MQTT", " \u0002\0\0", "\u0010 \0\u0004MQTT", null)]
+    [InlineData("MQTT", " \u0002\0\u0005", "\u0010 \0\u0004MQTT", "it refuses clients with code 5")]
+    public async Task A_known_server_must_still_greet_and_gets_no_login(string protocol, string greeting, string heard, string? failure)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var check = MailGreeting.Check(new([IPAddress.Loopback], null), ((IPEndPoint)listener.LocalEndpoint).Port, Patient, default);
+        var before = new HealthResult(new(CheckType.Greeting, protocol, ((IPEndPoint)listener.LocalEndpoint).Port)) { Run = "ok" };
+        var check = Greeting.Repeat(before, new([IPAddress.Loopback], null), Patient, default);
         var buffer = new byte[100];
-        using (var socket = await listener.AcceptSocketAsync())
-        {
-            await socket.SendAsync(Encoding.ASCII.GetBytes(greeting));
-            Assert.Equal(heard, Encoding.ASCII.GetString(buffer, 0, await socket.ReceiveAsync(buffer)));
-        }
+        using var socket = await listener.AcceptSocketAsync();
+        await socket.SendAsync(Encoding.ASCII.GetBytes(greeting));
+        var length = await socket.ReceiveAsync(buffer);
+        socket.Shutdown(SocketShutdown.Send);
 
-        Assert.Equal(passes, await check is null);
+        Assert.Equal(heard, Encoding.ASCII.GetString(buffer, 0, protocol is "MQTT" ? heard.Length : length));
+        Assert.Equal(failure, (await check).Failure?.ToString());
     }
+
+    [Theory]
+    [InlineData("master", 25, "SMTP")]
+    [InlineData("smbd", 445, "SMB")]
+    [InlineData("ser2net", 1883, null)]
+    [InlineData("sshd", 2222, null)]
+    [InlineData("mariadbd", 3306, null)]
+    public void Only_a_known_server_on_its_standard_port_is_greeted(string program, int port, string? protocol) =>
+        Assert.Equal(protocol, RequestRules.FindGreetingProtocol(new("tcp", IPAddress.Any, port, program)));
 
     private static ClientChecks Ask(MachineObservation observed, Protection? policy = null) =>
         new(observed, policy ?? new(), null, null, default) { FirstTimeout = Patient, LaterTimeout = Patient };
