@@ -32,7 +32,10 @@ internal sealed class PlayedSystem(int host, bool isVm, PlayedPackages packages)
     public Inventory Whole()
     {
         var report = isVm ? OfVm() : OfHost();
-        return report with { Protects = true, Capabilities = Capability.All, IntervalSeconds = GeneratedAgent.InventorySeconds };
+
+        // These agents only answer checks and installations, so they must not be sent the health checks around a run.
+        string[] capabilities = [.. Capability.All.Except([Capability.ClientChecks])];
+        return report with { Protects = true, Capabilities = capabilities, IntervalSeconds = GeneratedAgent.InventorySeconds };
     }
 
     /// <summary>What has changed since the last report: a guest, or nothing.</summary>
