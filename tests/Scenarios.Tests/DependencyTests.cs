@@ -35,19 +35,21 @@ public sealed class DependencyTests
         await fleet.Until(() => fleet.Grains.RunsOf(schedule).Find(run.Id), shown => shown!.Targets.Any(WaitsForDatabase), "the wait");
         await fleet.Pass(TimeSpan.FromSeconds(3));
         Assert.Equal(["wiki"], NamesOf(fleet, job => job is PatchGuest));
+        fleet.Publish("curl");
+        await fleet.End(await fleet.Install("wiki"));
         await fleet.Restart(whileOff: _ => database.SetResult(true));
         run = await fleet.Run(schedule, run.Window.Start);
 
         Assert.Equal("3 updated", RunSummary.Of(run).Text);
-        Assert.Equal(["wiki", "db", "proxy"], NamesOf(fleet, job => job is PatchGuest));
-        Assert.Equal(["db", "app", "proxy"], NamesOf(fleet, IsAfterRun).Except(["wiki"]));
+        Assert.Equal(["wiki", "wiki", "db", "proxy"], NamesOf(fleet, job => job is PatchGuest));
+        Assert.Equal(["db", "app", "proxy"], NamesOf(fleet, IsAfterRun)); // a person has changed wiki meanwhile
         var ofProxy = fleet.Done.Single(work => work.Name is "proxy" && IsAfterRun(work.Job)).Job.Protection!;
         Assert.Equal(Healthy, ofProxy.Before);
         Assert.Equal([("app", false), ("db", true)], ofProxy.Providers!.Select(provider => (provider.Name, provider.WasChanged)));
         Assert.All(ofProxy.Providers!, provider => Assert.True(provider.IsBackend));
 
         // The schedule does not select app, so it may not restart anything there.
-        Assert.Equal(["db", "proxy", "wiki"], NamesOf(fleet, job => job.Protection?.Look?.Repair is not null).Order());
+        Assert.Equal(["db", "proxy"], NamesOf(fleet, job => job.Protection?.Look?.Repair is not null).Order());
 
         static bool WaitsForDatabase(RunTarget target) => target.Reason?.Message is "Waiting for db, which it depends on.";
     }

@@ -170,7 +170,7 @@ internal sealed class RunChecker(IGrainFactory grains, IOperationHistory history
         // A guest that its own update has marked has its own alert and checks. The cluster's copy of that mark may be a moment behind.
         var ledger = await grains.ReadLedger(NodeOf(guest), guest.Target.Guest?.Vmid);
         var mayBeBooting = changed!.ContainsKey(guest.Target.Id);
-        if (ledger.Watch is { IsWorse: true } || !(RunCheckJobs.CanCheck(guest) || mayBeBooting))
+        if (ledger.Watch is { IsWorse: true } || !(RunCheckJobs.CanCheck(guest) || mayBeBooting) || await HasOtherWork(batch, guest))
         {
             return null;
         }
@@ -179,6 +179,21 @@ internal sealed class RunChecker(IGrainFactory grains, IOperationHistory history
         var others = changed.Where(other => !hasChangedProvider && other.Key != guest.Target.Id).Select(other => other.Value);
         var (order, neverRestarted) = await ReadProtection(batch, guest);
         return RunCheckJobs.PrepareAfter(batch, guest, order, neverRestarted, others.Order(StringComparer.Ordinal), now).Value;
+    }
+
+    // Work from outside the run has its own health checks, and has made the results from before the run obsolete.
+    private async Task<bool> HasOtherWork(BatchState batch, ConnectedGuest guest)
+    {
+        foreach (var kind in (OperationKind[])[OperationKind.Patch, OperationKind.Reboot, OperationKind.Rollback])
+        {
+            var query = new OperationQuery(kind, 0, MostOtherTasks) { Target = guest.Target.Id, Since = batch.CreatedAt };
+            if ((await history.List(query)).Operations.Any(task => task.Batch != batch.Id && RunChanges.HasChangedGuest(task)))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     // The names of the machines that the batch has changed, by their ids.
@@ -225,6 +240,7 @@ internal sealed class RunChecker(IGrainFactory grains, IOperationHistory history
     private static NodeKey NodeOf(ConnectedGuest guest) => new(guest.Target.Cluster, guest.Target.Node.Name);
 
     private const int MostPerTick = 500;
+    private const int MostOtherTasks = 10;
 
     private sealed record Check(ConnectedGuest Guest, JobId Id, OperationStatus? Status)
     {
