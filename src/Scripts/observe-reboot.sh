@@ -141,6 +141,11 @@ observe_boot() {
     if is_enabled docker.service || { [ -d /run/openrc/started ] && [ -e /etc/runlevels/default/docker ]; }; then
         printf '@engine-at-boot\tdocker\n'
     fi
+    if [ -d /run/openrc/started ]; then
+        find /etc/runlevels/default -type l | while read -r link; do
+            [ -e "/run/openrc/started/${link##*/}" ] || printf '@stopped-service\t%s\n' "${link##*/}"
+        done
+    fi
     ! is_enabled podman-restart.service || printf '@engine-at-boot\tpodman\n'
 
     # No tool shows which rules a boot would load. So this only tells whether any file that it reads mentions firewall or NAT rules.

@@ -110,7 +110,9 @@ observe_firewall() {
     echo @firewall-read
     managed='docker|br-[0-9a-f]|f2b|fail2ban|kube|cni|cali|flannel|netavark|podman|ts-|tailscale|netbird|miniupnp|crowdsec|sshguard'
     managed="$managed|libvirt|lxcbr|lxdbr|incus|inet lx[cd]|pvefw|proxmox-firewall|wg-quick"
-    ! grep -qx dockerd /proc/[0-9]*/comm || managed="$managed|172[.](1[7-9]|2[0-9]|3[01])[.]| raw "
+    ! grep -qx dockerd /proc/[0-9]*/comm || managed="$managed|172[.](1[7-9]|2[0-9]|3[01])[.]| raw |(daddr|-d) .*dport.*masq"
+    # Through ufw or firewalld, a ban is an ordinary rule for one address.
+    ! grep -qx fail2ban-server /proc/[0-9]*/comm || managed="$managed|(saddr|-s) [0-9a-f.:]+(/32|/128)? .*(drop|reject)"
     printf '%s\n' "$rules" | awk -v managed="$managed" '
         function count(name) {
             if (tolower(name " " $0) ~ managed) return
@@ -164,7 +166,7 @@ read_settings() {
     timeout 5 find -L "$@" -maxdepth 4 -type f -size -500k ! -path '*-available/*' ! -name '*~' ! -name '*.dpkg-*' ! -name '*.bak' \
         ! -name '*.orig' ! -name '*.disabled' ! -name '*.pem' ! -name '*.key' | head -n 2000 | awk '
         {
-            while ((getline line <$0) > 0) { sub(/(^|[ \t])(#|\/\/).*/, "", line); print line }
+            while ((getline line <$0) > 0) { sub(/\r$/, "", line); sub(/(^|[ \t])(#|\/\/).*/, "", line); print line }
             close($0)
         }'
 }
@@ -396,6 +398,10 @@ print_site_names() {
             sub(/^https?:\/\//, "", name); sub(/:[0-9]+$/, "", name); sub(/^[.]/, "", name)
             if (lists_names && name ~ /^[A-Za-z0-9][A-Za-z0-9.-]*$/ && !seen[name]++ && ++count <= 200) print "@site-name\t" name
         }
+        function note_backend(text) {
+            if (text == "" || text ~ /localhost|127[.]0|unix[:\/]|::1|(^|[ \t]):[0-9]/) return
+            sub(/.*:\/\//, "", text); sub(/[\/: \t].*/, "", text); backends[text] = 1
+        }
         function report_words(text,  words, many, i) { many = split(text, words, /[ \t,]+/); for (i = 1; i <= many; i++) report(words[i]) }
         {
             rest = $0
@@ -409,11 +415,11 @@ print_site_names() {
                 text = statements[at]; sub(/^[ \t]+/, "", text)
                 if (sub(/^(server_name|[Ss]erver(Name|Alias|name|alias)|caddy-sites)[ \t]/, "", text)) report_words(text)
                 else if (sub(/.*(hdr(_dom)?\([Hh]ost\)|ssl_fc_sni|req[._]ssl_sni)( +-[im]( +(str|dom))?)* /, "", text)) report_words(text)
-                else if (text ~ /^(proxy_pass|ProxyPass|reverse_proxy|server|- url:|url *=)[ \t]+[^ \t]/) {
-                    if (text !~ /localhost|127[.]0|unix:|::1/ && !has_remote++) print "@remote-backend"
-                }
+                else if (sub(/^upstream[ \t]+/, "", text)) { sub(/[ \t].*/, "", text); is_upstream[text] = 1 }
+                else if (sub(/^(proxy_pass|ProxyPass|reverse_proxy|server|- url:|url *=)[ \t]+/, "", text)) note_backend(text)
             }
-        }'
+        }
+        END { for (name in backends) if (!(name in is_upstream)) { print "@remote-backend"; break } }'
 }
 
 # Of the processes of one name, the 50 newest are listed.

@@ -23,6 +23,8 @@ public sealed class ProviderRuleTests
         Assert.Null(ProviderRule.FindDoubt([BadSite], [Observe(Updated, Running)]));
         Assert.Null(ProviderRule.FindDoubt([FailedUnit], [Observe(Updated, Restarted)]));
         Assert.Null(ProviderRule.FindDoubt([BadSite], [Observe(Updated with { IsBackend = false }, Restarted)]));
+        Assert.Null(ProviderRule.FindDoubt([FailedUnit], [new(Updated with { IsBackend = false })])); // a DNS server on another node
+        Assert.Null(ProviderRule.FindDoubt([new(CheckId.TcpPort(80), FailureType.LoopbackOnly)], [new(Database with { IsFailing = true })]));
     }
 
     [Fact]
@@ -45,13 +47,13 @@ public sealed class ProviderRuleTests
         Assert.Contains("db, which was changed in the same run", ProviderRule.FindDoubt([BadSite], [Observe(Updated, Restarted)]));
 
     [Theory]
-    [InlineData("", "worker")] // it has lost its connection, and the web server in front of it is innocent
+    [InlineData("", "worker shop")] // it has lost its connection, behind the web server that holds the port
     [InlineData("@client\tworker.service\n", "shop")]
-    public void A_bad_answer_after_a_run_restarts_the_service_that_has_lost_its_connection(string clients, string service)
+    public void A_bad_answer_after_a_run_restarts_the_service_that_has_lost_its_connection(string clients, string services)
     {
         var machine = Unit() + Port(80) + Unit(id: "worker.service");
         var before = Look(machine + "@client\tworker.service\n").Results;
-        Assert.Equal([service], RunComparison.ChooseRestarts([BadSite], before, Look(machine + clients)));
+        Assert.Equal(services.Split(' '), RunComparison.ChooseRestarts([BadSite], before, Look(machine + clients)));
     }
 
     [Theory]

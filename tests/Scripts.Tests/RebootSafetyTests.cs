@@ -95,18 +95,19 @@ public sealed class RebootSafetyTests
             idle skipped.service Type=simple ActiveState=inactive ConditionResult=no ConditionTimestampMonotonic=5
             idle never-works.service Type=simple ActiveState=failed InactiveExitTimestampMonotonic=5
             idle on-suspend.service Type=simple ActiveState=inactive WantedBy=suspend.target
+            idle dump.timer ActiveState=inactive $ran
             { container paused-app exited always; container old-app exited unless-stopped; } >>/containers
             printf '#!/bin/sh\nprintf "table ip nat {\\n\\tchain out {\\n\\t\\tmasquerade\\n\\t}\\n}\\n"\n' >/usr/local/bin/nft
             """);
 
         string[] expected = ["The container paused-app is stopped", "It has firewall or NAT rules", "apache2 is enabled but not running",
-            "crashed is enabled but not running", "wg-quick@wg0 is active but not enabled"];
+            "crashed is enabled but not running", "wg-quick@wg0 is active but not enabled", "dump.timer is enabled"];
         var lines = await Check(machine);
         Assert.All(expected, start => Assert.Contains(lines, line => line.StartsWith($"later\t{start}", StringComparison.Ordinal)));
         Assert.Equal(expected.Length, lines.Length);
 
         await machine.Succeed("""
-            echo 'wg-quick apache2 crashed paused-*' >>/etc/nanny-restart
+            echo 'wg-quick apache2 crashed dump.timer paused-*' >>/etc/nanny-restart
             echo 'iptables -t nat -A POSTROUTING -j MASQUERADE' >/etc/rc.local
             """);
         Assert.Empty(await Check(machine));

@@ -72,6 +72,7 @@ internal sealed class ClientChecks(
         return request.Id.Type switch
         {
             CheckType.Site => await sites.Discover(request, listeners[0], network, FirstTimeout),
+            CheckType.Greeting when request.Id.Name is "SSH" && vmAddresses is not null => null, // the VM might ban its host for it
             CheckType.Greeting => await Greeting.Discover(request, network, FirstTimeout, stopping),
             _ => await CreateDnsChecks(network, FirstTimeout).Discover(request, observed.Names.Forwarder),
         };
@@ -86,10 +87,15 @@ internal sealed class ClientChecks(
         }
 
         var listeners = plan.FindListeners(old);
+        if (old.Id.Type is CheckType.Site && listeners.Any(RequestRules.MayRelayToDevice))
+        {
+            return old; // its program has opened a serial port since, which is no fault
+        }
+
         var isStillHarmless = old.Id.Type switch
         {
             CheckType.Site => listeners.All(RequestRules.MayBeSite),
-            CheckType.Greeting => listeners.All(listener => RequestRules.FindGreetingProtocol(listener) == old.Id.Name),
+            CheckType.Greeting => listeners.All(listener => RequestRules.MayBeGreeted(listener, old.Id.Name)),
             _ => true,
         };
         if (listeners is [] || !isStillHarmless)

@@ -25,10 +25,12 @@ internal sealed class ProviderWatch(PveGuest? guest, ProtectionOrder order, Gues
             return false;
         }
 
-        await guest!.Node.Until(
-            () => Task.FromResult(!Array.Exists(providers, provider => activity!.IsChanging(provider.Vmid))), LongestWait);
+        await guest!.Node.Until(() => Task.FromResult(!IsAnyChanging), LongestWait);
         return true;
     }
+
+    /// <summary>True while this host is changing a provider.</summary>
+    public bool IsAnyChanging => Array.Exists(providers, provider => activity?.IsChanging(provider.Vmid) is true);
 
     /// <summary>Says why failures may be a provider's fault; null when no provider explains them.</summary>
     public async Task<string?> FindDoubt(IReadOnlyList<HealthResult> failed) => ProviderRule.FindDoubt(failed, await Observe());

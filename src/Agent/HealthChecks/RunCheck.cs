@@ -31,7 +31,15 @@ internal sealed class RunCheck(PveGuest? guest, HealthChecker checker, Protectio
         }
 
         var mayRepair = order.Look!.Repair is not null && !journal.Has(RepairBegun);
-        var outcome = await Watch(mayRepair ? Math.Min(order.Policy.Tries ?? TriesBeforeRepair, TriesBeforeRepair) : order.Policy.Tries);
+        var tries = mayRepair ? Math.Min(order.Policy.Tries ?? TriesBeforeRepair, TriesBeforeRepair) : order.Policy.Tries;
+        var outcome = await Watch(tries);
+
+        // Another schedule or a person may be updating a provider right now.
+        if (outcome.Failed is not [] && checker.Providers.IsAnyChanging && await checker.Providers.WaitForChanges())
+        {
+            outcome = await Watch(tries);
+        }
+
         var providers = new List<ProviderState>();
         if (outcome.Failed is not [])
         {

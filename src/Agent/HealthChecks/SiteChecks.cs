@@ -69,8 +69,8 @@ internal sealed class SiteChecks(IReadOnlyList<string> names, Func<CheckId, Mach
             ? await SendInEitherScheme(old.Id, listener, network, timeout)
             : await SiteRequest.Send(network, BuildUrl(old.Id, listener, RequestPlan.UsesTls(old)), timeout, stopping);
 
-        // An older agent followed no redirect, so its result can't be compared with the page behind one.
-        if (old.Status is not null)
+        // An earlier request that stopped at a redirect, as those of older agents do, can't be compared with the page behind it.
+        if (old.Status is not (null or (>= 300 and < 400)))
         {
             answer = await Follow(answer, network, timeout);
         }

@@ -47,18 +47,25 @@ public static class ProviderRule
     /// <summary>Says why the failures may be a provider's fault; null when no provider explains them.</summary>
     public static string? FindDoubt(IReadOnlyList<HealthResult> failed, IReadOnlyList<ProviderState> providers)
     {
+        // No other machine can change these.
+        if (failed.Any(result => result.Id.Type is CheckType.Forwarding || result.Failure?.Type is FailureType.LoopbackOnly))
+        {
+            return null;
+        }
+
         if (FindBroken(providers) is { } broken)
         {
             return broken;
         }
 
-        if (NameAll(providers.Where(IsUnsettled)) is { } changing)
+        var areOnlyAnswers = failed.All(result => result.IsBadAnswer);
+        if (NameAll(providers.Where(state => IsUnsettled(state, areOnlyAnswers))) is { } changing)
         {
             return $"it depends on {changing}, which was being changed at the same time";
         }
 
         // A database gets no requests, so one that now refuses its clients still passes its own checks.
-        if (failed.All(result => result.IsBadAnswer) && NameAll(providers.Where(IsRestartedBackend)) is { } restarted)
+        if (areOnlyAnswers && NameAll(providers.Where(IsRestartedBackend)) is { } restarted)
         {
             return $"its services are running, and it depends on {restarted}, which was changed in the same run";
         }
@@ -70,9 +77,13 @@ public static class ProviderRule
     public static string? NameChanged(IReadOnlyList<ProviderState> providers) =>
         NameAll(providers.Where(state => state.Provider.WasChanged));
 
-    // Without a comparison of our own, the server's word decides.
-    private static bool IsUnsettled(ProviderState state) =>
-        state.WasChangedMeanwhile || (state.Provider.IsChanging && (state.Before is null || state.Observed is null));
+    // Without a comparison of our own, the server's word decides. A DNS server or gateway that is away fails checks of its own in the
+    // dependent, so it doesn't also have to excuse a crashed service, which would end all rollbacks on the other nodes.
+    private static bool IsUnsettled(ProviderState state, bool areOnlyAnswers)
+    {
+        var isUnverified = state.Provider.IsChanging && (state.Before is null || state.Observed is null);
+        return state.WasChangedMeanwhile || (isUnverified && (state.Provider.IsBackend || areOnlyAnswers));
+    }
 
     private static bool IsRestartedBackend(ProviderState state)
     {

@@ -38,18 +38,16 @@ public static class RunComparison
             return [failed.Id];
         }
 
-        // The program on a site's port is often only a proxy for the application that has lost its connection.
-        if (failed.IsBadAnswer || failed.Id.Type is CheckType.Other)
+        var port = failed.Id.IsRequest ? failed.Id.RequestPort : failed.Id;
+        CheckId[] owners = [.. before.Where(old => old.Id == port).Select(old => old.Owner).OfType<CheckId>()];
+        if (!failed.IsBadAnswer && failed.Id.Type is not CheckType.Other)
         {
-            var disconnected =
-                before.Where(old => old.IsClient && observed.Units.GetValueOrDefault(old.Id) is { IsClient: false }).ToArray();
-            if (disconnected is not [])
-            {
-                return disconnected.Select(old => old.Id);
-            }
+            return owners;
         }
 
-        var port = failed.Id.IsRequest ? failed.Id.RequestPort : failed.Id;
-        return before.Where(old => old.Id == port).Select(old => old.Owner).OfType<CheckId>();
+        // The program on a site's port is often only a proxy for the application that has lost its connection.
+        var clients = before.Where(old => old.IsClient).Select(old => old.Id);
+        CheckId[] disconnected = [.. clients.Where(id => observed.Units.GetValueOrDefault(id) is { IsClient: false })];
+        return owners.Any(disconnected.Contains) ? owners : [.. disconnected, .. owners];
     }
 }

@@ -31,7 +31,15 @@ public static class RequestRules
 
     /// <summary>True when nothing speaks against an HTTP request to the port.</summary>
     public static bool MayBeSite(Listener listener) =>
-        listener is { Protocol: "tcp", HoldsDevice: false } && !IsOtherPort(listener.InnerPort) && !IsOneOf(OtherPrograms, listener);
+        listener.Protocol is "tcp" && !IsOtherPort(listener.InnerPort) && !IsOneOf(OtherPrograms, listener) && !MayRelayToDevice(listener);
+
+    /// <summary>True for a program with a serial port or printer open, unless it is a known web server or Home Assistant.</summary>
+    public static bool MayRelayToDevice(Listener listener) =>
+        listener is { HoldsDevice: true, InnerPort: not 8123 } && !IsOneOf(VirtualHostServers, listener);
+
+    /// <summary>True when an earlier greeting may be repeated. After a boot, only systemd holds a socket-activated server's port.</summary>
+    public static bool MayBeGreeted(Listener listener, string protocol) =>
+        listener.Program is "" || FindGreetingProtocol(listener) == protocol;
 
     /// <summary>
     /// True when the port or the program shows a web server. A request to a socket that only systemd holds would start it.

@@ -56,6 +56,9 @@ internal sealed class RebootFacts(FactSheet facts)
     /// <summary>The programs that supervisord starts automatically and that are stopped now.</summary>
     public HashSet<string> StoppedPrograms { get; } = facts.FindNames("@stopped-program");
 
+    /// <summary>The services of OpenRC's default runlevel that are not started.</summary>
+    public HashSet<string> StoppedServices { get; } = facts.FindNames("@stopped-service");
+
     /// <summary>The encrypted disks that only a passphrase unlocks.</summary>
     public HashSet<string> LockedDisks { get; } = facts.FindNames("@locked-disk");
 

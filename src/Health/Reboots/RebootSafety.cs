@@ -72,6 +72,9 @@ public sealed class RebootSafety
 
     private static RebootObstacle Postpone(string message) => new(NeedsPerson: false, PlainText.Of(message, 300));
 
+    private static RebootObstacle PostponeForStopped(string name) =>
+        Postpone($"{name} is enabled but not running, so a reboot would start it. Start or disable it, {Override}.");
+
     private static RebootObstacle? CheckProgramInContainer(string program)
     {
         if (ServiceNames.Match(program, SealedPrograms))
@@ -220,12 +223,9 @@ public sealed class RebootSafety
 
         // A service that already failed during the last boot shows what a boot does.
         var isDown = unit.IsStopped || unit is { HasFailed: true, IsOneShot: false, IsEnabled: true, WasStartedByBoot: false };
-        if (isDown && (facts.StartedAtBoot.Contains(name) || unit.Id.IsUserUnit))
-        {
-            return Postpone($"{name} is enabled but not running, so a reboot would start it. Start or disable it, {Override}.");
-        }
-
-        return null;
+        var isStoppedTimer = unit is { IsTimer: true, IsEnabled: true, HasTriedToStart: true, State: "inactive" };
+        var startsAtBoot = facts.StartedAtBoot.Contains(name) || unit.Id.IsUserUnit;
+        return (isDown && startsAtBoot) || isStoppedTimer ? PostponeForStopped(name) : null;
     }
 
     private RebootObstacle? CheckContainer(EngineContainer container)
@@ -262,6 +262,11 @@ public sealed class RebootSafety
             || observed.Results.Any(result => result is { Id.Type: CheckType.Docker or CheckType.Podman, Passed: false }))
         {
             yield return Postpone("It is not known which containers run there, because their engine does not answer.");
+        }
+
+        foreach (var service in facts.StoppedServices.Where(service => !IsCleared(service)))
+        {
+            yield return PostponeForStopped(service);
         }
 
         foreach (var program in facts.StoppedPrograms.Where(program => !IsCleared(program)))

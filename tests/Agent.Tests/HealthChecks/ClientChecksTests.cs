@@ -205,6 +205,7 @@ public sealed class ClientChecksTests
         login = BadGateway;
         Assert.Equal(502, Assert.Single(await Ask(site.Look()).Repeat(before)).Failure?.Code);
         Assert.True(Assert.Single(await Ask(site.Look()).Repeat([before[0] with { Status = null }])).Passed);
+        Assert.True(Assert.Single(await Ask(site.Look()).Repeat([before[0] with { Status = 302 }])).Passed);
     }
 
     [Fact]
@@ -289,6 +290,10 @@ public sealed class ClientChecksTests
     [InlineData("mariadbd", 3306, null)]
     public void Only_a_known_server_on_its_standard_port_is_greeted(string program, int port, string? protocol) =>
         Assert.Equal(protocol, RequestRules.FindGreetingProtocol(new("tcp", IPAddress.Any, port, program)));
+
+    [Fact]
+    public void A_server_that_only_its_socket_unit_stands_for_after_a_boot_is_still_greeted() =>
+        Assert.True(RequestRules.MayBeGreeted(new("tcp", IPAddress.Any, 22, ""), "SSH"));
 
     private static ClientChecks Ask(MachineObservation observed, Protection? policy = null) =>
         new(observed, policy ?? new(), null, null, default) { FirstTimeout = Patient, LaterTimeout = Patient };

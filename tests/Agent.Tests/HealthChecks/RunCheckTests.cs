@@ -11,7 +11,7 @@ namespace NannyOrleans.Agent.Tests.HealthChecks;
 /// <summary>A guest whose service fails because of its database in another guest.</summary>
 public sealed class RunCheckTests
 {
-    private static readonly Provider Database = new(new(101), "db") { WasChanged = true };
+    private static readonly Provider Database = new(new(101), "db") { WasChanged = true, IsBackend = true };
     private static readonly string Failed = UpgradeHost.Unit("dovecot", "failed");
 
     [Theory]

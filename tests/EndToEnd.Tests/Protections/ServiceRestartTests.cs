@@ -222,7 +222,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
             """);
         await lab.Server.Until(Facet, facet => $"{facet["reason"]}".Contains("Restart the machine", StringComparison.Ordinal), "old code");
 
-        Assert.Equal("apache2 needs a passphrase at its start. Restart the machine yourself, and give it.", await Restart("skipped"));
+        Assert.Equal("apache2 needs a passphrase when it starts. Reboot the machine yourself, and enter it.", await Restart("skipped"));
         await Inside(vmid, "systemctl -q disable --now apache2");
         var passing = await Restart("skipped");
         Assert.All(["The program sleep runs there", "import runs there"], words => Assert.Contains(words, passing));
