@@ -132,7 +132,14 @@ find_caution() {
 find_defect() {
     grep -qx LoadState=loaded "$notes.unit" || { defect=unit; return; }
     case $unit_has_own_world:$unit_program in *Root*:*) ;; *:/*) [ -e "$unit_program" ] || { defect=program; return; } ;; esac
-    if find_check && ! run_check; then defect=configuration; fi
+    if { find_check || find_dns_check; } && ! run_check; then defect=configuration; fi
+}
+
+# Debian's units of these DNS servers have no test of their own, and every other guest may depend on them.
+find_dns_check() {
+    [ -z "$unit_has_own_world" ] || return 1
+    case ${unit_program##*/} in unbound | named) check=${unit_program##*/}-checkconf ;; *) return 1 ;; esac
+    command -v "$check" >/dev/null && ! grep -qE '^ExecStart=.* -[ct] ' "$notes.unit" # the test only knows the usual file
 }
 
 # ---- What else a boot starts

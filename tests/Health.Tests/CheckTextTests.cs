@@ -79,7 +79,7 @@ public sealed class CheckTextTests
         var coverage = HealthCoverage.Describe(before);
 
         Assert.Equal(
-            ["Services are running: shop", "Ports are open: 80, 5432", "Sites answer: the default site on port 80"], coverage.Checked);
+            ["Services: shop", "Open ports: 80, 5432", "Sites: the default site on port 80"], coverage.Checked);
         Assert.Contains("Whether these ports answer correctly, because they get no requests: 5432", coverage.NotChecked);
         Assert.Contains("Named sites, because only the default site was found: port 80", coverage.NotChecked);
         Assert.Contains("Checks that were already failing: unit old.service", coverage.NotChecked);

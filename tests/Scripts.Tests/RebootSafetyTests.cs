@@ -48,6 +48,7 @@ public sealed class RebootSafetyTests
             unit site; mkdir /etc/site; echo 'key /etc/site/a.key' >/etc/site/conf
             echo '-----BEGIN ENCRYPTED PRIVATE KEY-----' >/etc/site/a.key
             unit patroni; unit corosync; unit mariadb; unit nanny-api; unit gone 'ExecStart={ path=/opt/gone ; }'
+            unit dns 'ExecStart={ path=/srv/unbound ; }'; : >/srv/unbound; printf '#!/bin/sh\nexit 1\n' >/usr/local/bin/unbound-checkconf
             """);
 
         var lines = await Check(machine, never: "other,maria*");
@@ -57,7 +58,7 @@ public sealed class RebootSafetyTests
             "later\timport runs", "later\tunenabled runs", "later\tThe program dump", "later\tThe program rsync",
             "later\tThe program editor", "later\tThe container trial", "person\tA container runs vault", "person\tsite needs a passphrase",
             "person\tpatroni may be a member", "person\tWith corosync", "person\tYour settings say never to restart mariadb",
-            "person\tThe NannyOrleans server", "person\tgone would not start again",
+            "person\tThe NannyOrleans server", "person\tgone would not start again", "person\tdns would not start again",
         ];
         Assert.All(expected, start => Assert.Contains(lines, line => line.StartsWith(start, StringComparison.Ordinal)));
         Assert.Equal(expected.Length, lines.Length);

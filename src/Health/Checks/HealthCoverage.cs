@@ -26,18 +26,18 @@ public sealed record HealthCoverage(IReadOnlyList<string> Checked, IReadOnlyList
     private static List<string> ListChecked(HealthResult[] passed)
     {
         var lines = new List<string>();
-        Add(lines, "Services are running", passed.Select(result => result.Kind is ProbeKind.OneShot ? null : result.Id.Service));
-        Add(lines, "Containers are running", FindIds(passed, CheckType.Container).Select(id => id.Name));
-        Add(lines, "Ports are open", passed.Where(result => result.Id.IsPort).Select(result => NamePort(result.Id)));
-        Add(lines, "Sites answer", FindIds(passed, CheckType.Site).Select(NameSite));
-        Add(lines, "Servers greet their clients", FindIds(passed, CheckType.Greeting).Select(id => $"{id.Name} on port {id.Port}"));
-        Add(lines, "The DNS server resolves", passed.Select(NameQuery));
-        Add(lines, "The network is unchanged", passed.Select(NameNetworkState));
-        Add(lines, "Firewall chains keep their rules", FindIds(passed, CheckType.FirewallChain).Select(id => id.Name));
-        Add(lines, "Your own checks pass", FindIds(passed, CheckType.Other).Select(id => id.Name));
+        Add(lines, "Services", passed.Select(result => result.Kind is ProbeKind.OneShot ? null : result.Id.Service));
+        Add(lines, "Containers", FindIds(passed, CheckType.Container).Select(id => id.Name));
+        Add(lines, "Open ports", passed.Where(result => result.Id.IsPort).Select(result => NamePort(result.Id)));
+        Add(lines, "Sites", FindIds(passed, CheckType.Site).Select(NameSite));
+        Add(lines, "Greetings", FindIds(passed, CheckType.Greeting).Select(id => $"{id.Name} on port {id.Port}"));
+        Add(lines, "Lookups at its DNS server", passed.Select(NameQuery));
+        Add(lines, "Network", passed.Select(NameNetworkState));
+        Add(lines, "Firewall chains", FindIds(passed, CheckType.FirewallChain).Select(id => id.Name));
+        Add(lines, "Your own checks", FindIds(passed, CheckType.Other).Select(id => id.Name));
         if (FindIds(passed, CheckType.Packages).Any())
         {
-            lines.Add("No package is half installed");
+            lines.Add("Half-installed packages");
         }
 
         return lines;
@@ -55,12 +55,17 @@ public sealed record HealthCoverage(IReadOnlyList<string> Checked, IReadOnlyList
         Add(lines, "Named sites, because only the default site was found", onlyDefault);
 
         var refusing = passed.Where(result => result is { Id.Type: CheckType.Site, Status: >= 400 });
-        Add(lines, "Pages behind a front page that refuses the check", refusing.Select(site => $"{NameSite(site.Id)} ({site.Status})"));
+        Add(lines, "Sites that only showed the check an error page", refusing.Select(site => $"{NameSite(site.Id)} ({site.Status})"));
         Add(lines, "Checks that were already failing", results.Where(result => !result.Passed).Select(result => result.Id.ToString()));
 
         if (FindIds(passed, CheckType.DnsServer).Any() && !FindIds(passed, CheckType.DnsLookup).Any())
         {
             lines.Add("Real DNS lookups, because no name was found that the DNS server resolves");
+        }
+
+        if (!FindIds(results, CheckType.NameResolution).Any())
+        {
+            lines.Add("Name resolution, because its package sources name no host to look up");
         }
 
         if (!FindIds(results, CheckType.Unit).Any())

@@ -138,7 +138,7 @@ public sealed class RebootSafety
             return null;
         }
 
-        return Postpone($"The program {program.Name} runs there, and would not start again by itself.");
+        return Postpone($"The program {program.Name} runs there, and would not start again by itself. Let it finish, {Override}.");
     }
 
     // Whether the program is a part of its service. CheckService judges the service itself.
