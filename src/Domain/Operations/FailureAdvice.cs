@@ -317,7 +317,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["worse-after-restart"] = new("is worse than before its restart",
             "Fix what the probes found. If an update is the cause, its page offers the snapshot from before.", FailureHelp.RunChecks),
         ["worse-after-run"] = new("fails its health checks since a run changed other guests",
-            "Check the guests that it depends on, then restart its failing service. Its own rollback would not help.",
+            "Fix or roll back the guests that it depends on first. Its own rollback would not help.",
             FailureHelp.CheckAgain)
         {
             Note = "It is checked again until it recovers. Until then, or until you accept its state, schedules skip it.",
