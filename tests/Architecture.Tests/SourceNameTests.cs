@@ -23,7 +23,7 @@ public sealed partial class SourceNameTests
         "Domain/Vulnerabilities/OtherSoftware.cs: \"application\"",
 
         // The name of a failed probe on the wire, spelled like the source. The agent compares no source's name.
-        "Protocol/Protections/Probe.cs: \"application\"",
+        "Health/Checks/CheckText.cs: \"application\"",
     ];
 
     [Fact]
