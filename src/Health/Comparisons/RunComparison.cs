@@ -30,7 +30,7 @@ public static class RunComparison
     private static bool MayRestart(UnitState unit) =>
         !unit.IsOneShot && !unit.AsksForPassword && !unit.IsStarting && (unit.IsRunning || unit.HasFailed || unit.HasExitedByItself);
 
-    private static IEnumerable<CheckId> FindResponsibleUnits(
+    private static CheckId[] FindResponsibleUnits(
         HealthResult failed, IReadOnlyList<HealthResult> before, MachineObservation observed)
     {
         if (failed.Id.Type is CheckType.Unit)
