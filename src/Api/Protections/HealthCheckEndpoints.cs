@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
-using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Operations;

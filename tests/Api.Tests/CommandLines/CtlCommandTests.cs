@@ -1,6 +1,5 @@
 using System.Text.Json;
 using NannyOrleans.Api.Tests.Support;
-using NannyOrleans.Health.Reboots;
 using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
