@@ -7,6 +7,7 @@ using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Dependencies;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Operations;
@@ -67,6 +68,7 @@ public sealed class SiloCluster : IAsyncLifetime
             silo.Services.AddSingleton<IDataLevel, OwnDataLevel>();
             silo.Services.AddSingleton<Instruments>();
             silo.Services.AddAnnouncer().AddPatchSettings().AddSingleton<ShownClusters>();
+            silo.Services.AddSingleton<DependencyCache>().AddSingleton<JobProviders>();
             silo.Services.AddSingleton(new ScriptKeys(ECDsa.Create(ECCurve.NamedCurves.nistP256), ECDsa.Create(ECCurve.NamedCurves.nistP256), release: null));
         });
         builder.ConfigureClient(client => client.Services.AddSerializer(AddWire));
