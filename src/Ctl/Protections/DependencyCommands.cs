@@ -17,6 +17,12 @@ internal static class DependencyCommands
         new("reason", row => row.Text),
     ];
 
+    private static Column<HealthChecksView>[] CoverageColumns =>
+    [
+        new("checked", coverage => coverage.Checked),
+        new("not_checked", coverage => coverage.NotChecked),
+    ];
+
     public static IEnumerable<Command> Build() =>
     [
         CreateCommand("dependencies", "List the guests that a guest uses, and those that use it.", ShowDependencies),
@@ -59,6 +65,12 @@ internal static class DependencyCommands
         var listing = Listing.For(call.Parsed);
         if (listing.Write(answer))
         {
+            return;
+        }
+
+        if (!listing.IsTable)
+        {
+            listing.Write(CoverageColumns, [answer], none: null);
             return;
         }
 
