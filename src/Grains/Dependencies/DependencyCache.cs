@@ -26,7 +26,7 @@ public sealed class DependencyCache(TimeProvider clock)
         return guests;
     }
 
-    /// <summary>Reads the guests of some clusters as they are now. Later calls of <see cref="Get"/> return nothing older.</summary>
+    /// <summary>Reads the current guests of some clusters. Later calls of <see cref="Get"/> return nothing older.</summary>
     public async Task<ConnectedGuests> Read(IGrainFactory grains, IReadOnlyCollection<ClusterId> clusters)
     {
         foreach (var (cluster, entry) in entries)

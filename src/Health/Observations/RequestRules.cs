@@ -64,7 +64,7 @@ public static class RequestRules
     public static bool IsDnsServer(Listener listener) =>
         listener is { Protocol: "udp", Port: 53, Program: not "" } && !IsOneOf(OtherPrograms, listener);
 
-    /// <summary>Names the protocol of a known server on its standard port, whose first step is harmless; null for any other socket.</summary>
+    /// <summary>Names the protocol of a known server on its standard port, whose first step is harmless; otherwise null.</summary>
     public static string? FindGreetingProtocol(Listener listener)
     {
         (string Protocol, string[] Programs) known = listener.InnerPort switch
