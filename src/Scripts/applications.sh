@@ -32,8 +32,13 @@ begin_applications() {
     members=       # more members of the document, each with a comma before it
 
     # An agent runs a protected update in stages: "fetch" before the snapshot, "install" after it, and "tidy" when the probes have passed.
+    # Only the scripts of images have the stage "revert".
     stage=${NANNY_STAGE:-}
-    case $stage in '' | fetch | install | tidy) ;; *) fail invalid-argument 'NANNY_STAGE is not fetch, install or tidy.' 2 ;; esac
+    case $source:$stage in
+        *: | *:fetch | *:install | *:tidy | compose:revert | podman:revert) ;;
+        *) fail invalid-argument 'NANNY_STAGE is not fetch, install or tidy.' 2 ;;
+    esac
+    image_record=
     case ${NANNY_VERSIONS:-} in
         '') ;;
         *[!A-Za-z0-9.+:~_@=,/-]*) fail invalid-argument 'NANNY_VERSIONS is not a list of NAME=VERSION.' 2 ;;

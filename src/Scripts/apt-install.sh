@@ -75,7 +75,6 @@ has_failed_before() {
 # apt fetches everything before it changes anything, so that a dead repository or a full disk leaves the system whole. Before its first dpkg
 # it asks whether it may begin: until then a request to stop is followed at once.
 apply_plan() {
-    note_programs
     note_cron_files
     if [ -n "${has_kept:-}" ]; then
         find_archives
@@ -90,57 +89,12 @@ apply_plan() {
     [ "$cause" != no-space ] || because=$because$(what_takes_room)
 }
 
-# Before the update, since a service that it breaks runs no more. A process may end while it is read.
-note_programs() {
-    (set +f; grep -s '' /proc/[0-9]*/comm /proc/[0-9]*/cgroup) >"$work/programs" 2>/dev/null 3>&- || :
-}
-
-# Prints the member "package_traits", from which the server tells the suspects of a bad update. A package runs a process that has the name
-# of one of its programs, that process's unit, and each running unit that it ships. Shells and the like say nothing of a service.
+# Prints the member "package_traits", so that the hold after a failure knows the versions that could not be installed.
 # shellcheck disable=SC2016 # awk's fields, not the shell's
-print_traits() {
-    LC_ALL=C awk -F '\t' -v native="$native" "$json_functions"'
-        function add(what) { if (!said[name, what]++ && ++count <= 20) runs = runs (runs == "" ? "" : ",") quote(what) }
-        function add_units(list,   i, n, some) { n = split(list, some, " "); for (i = 1; i <= n; i++) add("unit " some[i]) }
-        function read_files(stem,   path, base, line) {
-            while ((getline path <(stem ".list")) > 0) {
-                base = path; sub(/.*\//, "", base)
-                if (path ~ /\/sysctl[.](d\/|conf$)/) sets_kernel = 1
-                if (path ~ /\/systemd\/system\/[^\/]*[.]service$/) add_units(instances[base] "")
-                base = substr(base, 1, 15)
-                if (path !~ /\/(s?bin|libexec|lib\/systemd)\// || !(base in units)) continue
-                add("process " base)
-                add_units(units[base] "")
-            }
-            while ((getline line <(stem ".postinst")) > 0) if (line ~ /^[^#]*(sysctl|\/proc\/sys\/net)/) sets_kernel = 1
-            close(stem ".list"); close(stem ".postinst")
-        }
-        FILENAME ~ /\/programs$/ {
-            split($0, part, "/"); pid = part[3]
-            if (part[4] ~ /^comm:/) { program[pid] = $0; sub(/^[^:]*:/, "", program[pid]); next }
-            if (!(pid in program) || program[pid] ~ /^((ba|da)?sh|sleep|tail|cat|grep|timeout|env|agetty|login|su|runuser)$/) next
-            units[program[pid]] = units[program[pid]] ""
-            if (!match($0, /[^\/]*[.]service$/)) next
-            unit = template = substr($0, RSTART); sub(/@.*/, "@.service", template)
-            if (!seen[program[pid], unit]++) units[program[pid]] = units[program[pid]] " " unit
-            if (!seen[unit]++) instances[template] = instances[template] " " unit
-            next
-        }
-        FILENAME ~ /\/query$/ {
-            name = $2 == native || $2 == "all" ? $1 : $1 ":" $2
-            bare[name] = $1; architecture[name] = $2; state[name] = $4; source[name] = $6
-            next
-        }
-        {
-            name = $1; runs = ""; count = sets_kernel = 0
-            if (name in bare) read_files("/var/lib/dpkg/info/" bare[name])
-            if (name in bare) read_files("/var/lib/dpkg/info/" bare[name] ":" architecture[name])
-            all = all (all == "" ? "" : ",") "{\"name\":" quote(name) ",\"version\":" quote($3) \
-                ",\"source\":" quote(source[name] == "" ? name : source[name] "") ($4 == 1 ? ",\"security\":true" : "") \
-                (runs == "" ? "" : ",\"runs\":[" runs "]") (sets_kernel ? ",\"sets_kernel\":true" : "") \
-                (state[name] ~ /^half-/ ? ",\"half_installed\":true" : "") "}"
-        }
-        END { if (length(all) <= 100000) printf ",\"package_traits\":[%s]", all }' "$work/programs" "$work/query" "$work/plan"
+print_planned_versions() {
+    LC_ALL=C awk -F '\t' "$json_functions"'
+        { all = all (NR > 1 ? "," : "") "{\"name\":" quote($1) ",\"version\":" quote($3) ",\"source\":" quote($1) "}" }
+        END { if (length(all) <= 100000) printf ",\"package_traits\":[%s]", all }' "$work/plan"
 }
 
 find_archives() {

@@ -12,6 +12,7 @@ main() {
     refuse_unfinished_upgrade
     forget_release_download
     need_whole_database
+    revert_if_asked
     wished=0
     [ ! -s "$work/patterns" ] || wished=$(wc -l <"$work/patterns")
     is_proxmox=$host
@@ -48,6 +49,7 @@ main() {
     hold_to_plan
     [ -z "$is_fetching" ] || note_download
     settle_download
+    save_previous_versions
 
     status=0
     if [ "$mode" = apply ] && [ -s "$work/plan" ]; then

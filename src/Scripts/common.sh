@@ -793,7 +793,8 @@ finish() {
         "$work/open" "$work/new-configs" "$os_release" "$work/before" "$work/after" >"$work/document" \
         2>"$errors" || fail_to_write 'the result'
     printf '%s,"sources_seen":[%s]' "$services_members" "$(sources_seen)" >>"$work/document"
-    if [ -e "$work/programs" ] && traits=$(print_traits 2>/dev/null); then printf '%s' "$traits" >>"$work/document"; fi
+    printf '%s' "${saved_member:-}" >>"$work/document"
+    [ "$family:$listing" != apt:apply ] || [ "$1" -eq 0 ] || print_planned_versions >>"$work/document"
     [ -z "${is_fetched:-}" ] || printf ',"fetched":true' >>"$work/document"
     [ -z "${kept_bytes:-}" ] || printf ',"download_bytes":%s' "$kept_bytes" >>"$work/document"
     read -r status <"$work/result" 2>"$errors" || fail_to_write 'the result'

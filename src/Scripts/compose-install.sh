@@ -169,6 +169,12 @@ install_services() {
     go_on
     awk -F '\t' "$container_fields"'FILENAME ~ /\/order$/ { if ($2 != "restart") goes[$1] = 1; next } container() && item in goes' \
         "$work/order" "$work/containers" | keep begun 2>"$errors" || fail_to_write "$state"
+    if [ "$stage" = revert ]; then
+        stop_before_revert
+    else
+        # shellcheck disable=SC2046 # ids
+        begin_image_record $(list_planned_containers)
+    fi
     is_installing=1
     last_project=
     migrated_project=
@@ -196,12 +202,27 @@ install_services() {
             restart_service
         fi
     done 4<"$work/order"
+    [ "$stage" != revert ] || start_stopped_containers
     settle_project
     rm -f "$state/begun"
     list_traits
 
     # What was not tried has not failed, and is not to be held.
     among "$work/tried" "$work/plan" >"$work/rest" && mv "$work/rest" "$work/plan"
+}
+
+# shellcheck disable=SC2317 # called by stop_before_revert
+stop_new_containers() {
+    cut -f 1 "$work/plan" | while IFS= read -r next; do
+        take_service "$next"
+        containers_now
+    done | awk '$3 == "running" || $3 == "restarting" { print $2 }' >"$work/stopped-for-revert"
+    [ ! -s "$work/stopped-for-revert" ] || timeout 900 xargs docker stop <"$work/stopped-for-revert" >/dev/null 2>&1 3>&-
+}
+
+# Those that have been replaced are gone.
+start_stopped_containers() {
+    while read -r stopped; do engine_says start "$stopped" >/dev/null || :; done <"$work/stopped-for-revert"
 }
 
 # After a job, the old services may not fit their data any more. So a cancel does not stop that project.
@@ -222,6 +243,7 @@ make_service() {
     if is_job; then
         let_job_end || return 0
         loan=job
+        note_image_obstacle "The job $name has run, and may have migrated data."
     else
         remember_addresses
     fi
@@ -230,10 +252,10 @@ make_service() {
     if [ "$role" = update ]; then
         printf '%s\n' "$name" >>"$work/tried"
         digest=$(awk -F '\t' -v name="$name" '$1 == name { print $3 }' "$work/plan")
-        target=$(image_id "$repository@$digest")
-    else
-        target=${images%% *}
+        note_changed_image "$name"
     fi
+    target=${images%% *}
+    [ "$role" != update ] || [ "$stage" = revert ] || target=$(image_id "$repository@$digest")
     printf 'nanny-patch: making %s again with %s\n' "$name" "$target" >&2
     if ! point_tag; then
         explain compose-failed
@@ -252,6 +274,7 @@ make_service() {
     home=$(awk -F '\t' -v name="$name" '$1 == name { print $3 }' "$work/homes")
     compose 'do' "$files" up --detach --no-deps --no-build --pull never --force-recreate --scale "$service=$scale" -- "$service"
     made=$?
+    note_first_replacement print_end_of_old_container
     if [ "$made" -ne 0 ]; then
         explain compose-failed
         case $cause in registry-* | image-gone) cause=compose-failed ;; esac # no registry was asked
@@ -274,6 +297,8 @@ make_service() {
         fi
     fi
     if [ "$role" = update ]; then
+        # Another service may keep the new image under this tag, and its next "up" must not downgrade it.
+        [ "$stage" != revert ] || [ -z "$(engine_says ps --all --quiet --filter "ancestor=$tagged")" ] || return_tag update
         rm -f "$state/lent"
         awk -F '\t' -v name="$name" '$1 == name' "$work/plan" >>"$work/done"
         note_running
@@ -283,6 +308,12 @@ make_service() {
     [ "$made" -eq 0 ] && [ "$loan" != job ] || return 0
     watch_service
     note_new_addresses
+}
+
+print_end_of_old_container() {
+    read -r _ old_container _ <"$work/old" || return 0
+    engine_says events --since "$(date -r "$image_record/since" +%s)" --until "$(date +%s.%N)" --filter "container=$old_container" \
+        --filter event=die --format '{{.TimeNano}}'
 }
 
 # Lets the service's tag name the image that it is to get. Only the images that it ran may go: the tag may have named a person's own build.

@@ -45,13 +45,18 @@ fail_for_unpulled() {
     while IFS=$tab read -r _ its_code its_message; do note_run_failure "$its_code" "$its_message"; done <"$work/unpulled"
 }
 
+# Prints the ids of all containers of the projects in the plan.
+list_planned_containers() {
+    awk -F '\t' "$container_fields$project_functions"'
+        FILENAME ~ /\/plan$/ { is_planned[project_of($1)] = 1; next }
+        container() && in_project && project in is_planned { print id }' "$work/plan" "$work/containers"
+}
+
 # Writes outside. A container's own table of mounts has volumes of the type nfs, and what lies behind a link or below a mount. One that does
 # not run has none, so the machine's table is asked too. No share is touched: one whose server is down would never answer.
 find_shares() {
     : >"$work/outside"
-    ids=$(awk -F '\t' "$container_fields$project_functions"'
-        FILENAME ~ /\/plan$/ { is_planned[project_of($1)] = 1; next }
-        container() && in_project && project in is_planned { print id }' "$work/plan" "$work/containers")
+    ids=$(list_planned_containers)
     [ -n "$ids" ] || return 0
     # shellcheck disable=SC2016 # Go's variables
     format='{{$project := index .Config.Labels "com.docker.compose.project"}}{{println "process" $project .State.Pid}}'

@@ -26,7 +26,7 @@ main() {
     for list in newest refused services unpulled failed-projects; do : >"$work/$list"; done
 
     # The stage "fetch" has compared the plan with the approved one, and has asked the registries.
-    case $stage in install | tidy) wanted_plan='' lists_items='' ;; esac
+    case $stage in install | tidy | revert) wanted_plan='' lists_items='' ;; esac
     if ! find_engine; then
         make_plan
         [ -z "$keep_until" ] || members=$members',"fetched":true'
@@ -34,6 +34,13 @@ main() {
     fi
     if [ "$mode" = apply ] && [ "$stage" = tidy ]; then
         tidy
+        end_run
+    fi
+    if [ "$mode" = apply ] && [ "$stage" = revert ]; then
+        read_image_record
+        list_services
+        look_at_projects
+        install_services
         end_run
     fi
 

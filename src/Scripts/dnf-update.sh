@@ -24,6 +24,7 @@ main() {
     find_manager
     settle_rpm
     look_before
+    revert_if_asked
     warn_of_idle_exclusions
     refresh_lists
     find_advising
@@ -47,6 +48,7 @@ main() {
     [ -z "$autoremove" ] || [ "$mode$wanted_plan" = apply ] || find_autoremovals
     hold_to_plan
     settle_download
+    save_previous_versions
 
     status=0
     if [ "$mode" = apply ] && [ -s "$work/plan" ]; then
@@ -405,6 +407,16 @@ download_plan() {
     need_room_for_download "$cache" "${to_download:-0}" "$added"
     with_lock end planned_upgrade -y upgrade --downloadonly || fail_of_download repository-unreachable
     take_from_cache "$cache"
+}
+
+# download_originals DIRECTORY: for rpm-revert.sh. dnf 4 needs a plugin to download, but not to prepare a reinstallation.
+download_originals() {
+    # shellcheck disable=SC2046 # names without blanks
+    if [ "$kind" = dnf5 ]; then
+        (planned_manager -q download --skip-unavailable "--destdir=$1" $(awk -F '\t' '{ print $1 "-" $2 }' "$work/to-save"))
+    else
+        (planned_manager -q -y --setopt=strict=0 reinstall --downloadonly "--downloaddir=$1" $(cut -f 1 "$work/to-save"))
+    fi
 }
 
 # size_after PATTERN: prints the size that follows it in the log, in bytes; nothing where no line has it.

@@ -29,6 +29,7 @@ main() {
     look_before
     warn_of_idle_exclusions
     settle_lock
+    revert_if_asked
     refresh_lists
     look_for_gaps
     make_plan
@@ -38,6 +39,7 @@ main() {
     [ -z "$autoremove" ] || [ "$mode$wanted_plan" = apply ] || find_orphans
     hold_to_plan
     settle_download
+    save_previous_versions
 
     status=0
     if [ "$mode" = apply ] && [ -s "$work/plan" ]; then
@@ -260,11 +262,40 @@ note_cache() {
     [ ! -e "$cache" ] || ls "$cache" >"$work/cached" || cache=
 }
 
+# While updates are saved, a download stays until its own update, because no mirror will have it then.
 remove_downloads() {
     [ -d "$cache" ] || return 0
     # shellcheck disable=SC2012 # only names that begin with a package's are used
-    ls "$cache" | beyond "$work/cached" - >"$work/downloads" && remove_packages "$cache" "$work/downloads" 3 -
+    ls "$cache" | beyond "$work/cached" - >"$work/downloads" || return
+    [ ! -f "$left_in_cache" ] || remove_packages "$cache" "$left_in_cache" 2 -
+    if [ -z "${NANNY_SAVE_DAYS:-}" ]; then
+        remove_packages "$cache" "$work/downloads" 3 -
+        return
+    fi
+    cat "$left_in_cache" "$work/downloads" 2>/dev/null | while read -r file; do [ ! -f "$cache/$file" ] || echo "$file"; done >"$work/left"
+    mkdir -p "${left_in_cache%/*}" && cp "$work/left" "$left_in_cache"
 }
+
+left_in_cache=/var/lib/nanny-patch/left-in-cache
+package_suffix=.pkg.tar
+
+# Arch doesn't support partial upgrades, so all packages count as one source and are reverted together.
+describe_installed() { awk -F '\t' -v OFS='\t' '{ print $1, "system", 0 }' "$work/before"; }
+
+# shellcheck disable=SC2046 # names without blanks
+list_owned_files() { pacman -Ql $(cut -f 1 "$record/changes") | sed 's/ /	/'; }
+
+fetch_originals() {
+    pacman-conf CacheDir | while IFS= read -r place; do
+        list_unsaved | while IFS='	' read -r name old _ _ _ file _; do
+            for original in $(set +f; echo "${place%/}/$name-$old"-*.pkg.tar*); do
+                case $original in *.sig | *.part) ;; *) [ ! -f "$original" ] || keep_package "$original" "$file" ;; esac
+            done
+        done
+    done
+}
+
+install_saved_packages() { [ ! -s "$work/chosen" ] || with_chosen_files with_lock wait pacman --noconfirm -U; }
 
 take_lists() {
     # shellcheck disable=SC2034 # for fail

@@ -32,7 +32,13 @@ main() {
     fi
 
     # The stage "fetch" has compared the plan with the approved one, and has asked the registries.
-    case $stage in install | tidy) wanted_plan='' lists_items='' ;; esac
+    case $stage in install | tidy | revert) wanted_plan='' lists_items='' ;; esac
+    if [ "$mode" = apply ] && [ "$stage" = revert ]; then
+        read_image_record
+        tr '|' '\t' <"$work/containers" >"$work/table"
+        restart_units
+        finish 0
+    fi
     if [ "$stage" != tidy ] && command -v podman >/dev/null; then
         list_containers
         while IFS='|' read -r name service policy reference running <&4; do check_container; done 4<"$work/containers"
@@ -217,6 +223,13 @@ restart_units() {
     go_on
     mkdir -p "${replaced%/*}"
     among "$work/plan" "$work/table" | cut -f 2 | sort -u >"$work/units"
+    if [ "$stage" = revert ]; then
+        stop_before_revert
+    else
+        # shellcheck disable=SC2046 # names of containers
+        begin_image_record $(awk -F '\t' 'NR == FNR { units[$1] = 1; next } $2 in units { sub(/.*\//, "", $1); print $1 }' \
+            "$work/units" "$work/table")
+    fi
     while read -r next <&4; do
         [ -z "$stopping" ] || end_early 143 stopped 'Told to stop; the unit that was begun was restarted first.'
         awk -F '\t' -v unit="$next" '$2 == unit { print $1 }' "$work/table" >"$work/members"
@@ -225,8 +238,14 @@ restart_units() {
     done 4<"$work/units"
 }
 
+# shellcheck disable=SC2317 # called by stop_before_revert
+stop_new_containers() { timeout 900 xargs systemctl stop <"$work/units" 3>&-; }
+
+start_stopped_containers() { timeout 900 xargs systemctl start <"$work/units" 3>&- || :; }
+
 # What was not tried has not failed, and is not to be held.
 end_early() {
+    [ "$stage" != revert ] || start_stopped_containers
     cp "$work/done" "$work/plan"
     finish "$@"
 }
@@ -236,12 +255,8 @@ restart_unit() {
     while IFS= read -r line <&5; do
         take_container "${line%%"$tab"*}"
         digest=$(printf '%s\n' "$line" | cut -f 3)
-        if ! health=$(podman_says container inspect --format "$health_format" "${name##*/}"); then
-            explain podman-failed
-            end_early 100 "$cause" "$name cannot be looked at, so it was not updated. $because"
-        fi
-        [ "$health" != unhealthy ] || warn "$name was unhealthy before the update, so its health was not waited for."
-        if ! { pulled=$(image_id "$repository@$digest") && echo "$running" >>"$replaced" && podman_says tag "$pulled" "$reference"; }; then
+        if [ "$stage" = revert ]; then health='' pulled=$running; else look_before_restart; fi
+        if ! { [ -n "$pulled" ] && echo "$running" >>"$replaced" && podman_says tag "$pulled" "$reference"; }; then
             explain podman-failed
             end_early 100 "$cause" "The tag $reference cannot be set for $name. $because"
         fi
@@ -254,8 +269,27 @@ restart_unit() {
     printf 'nanny-patch: restarting %s\n' "$next" >&2
     timeout 900 systemctl restart "$next" 3>&- \
         || end_early 100 unhealthy "$next does not start with its new image. \"journalctl -u $next\" may say why."
+    note_first_replacement print_creation_of_new_container
     while read -r container image health <&5; do wait_for_container; done 5<"$work/expected"
     effect=changed
+}
+
+# Sets health, and pulled to the new image.
+look_before_restart() {
+    if ! health=$(podman_says container inspect --format "$health_format" "${name##*/}"); then
+        explain podman-failed
+        end_early 100 "$cause" "$name cannot be looked at, so it was not updated. $because"
+    fi
+    [ "$health" != unhealthy ] || warn "$name was unhealthy before the update, so its health was not waited for."
+    note_changed_image "$name"
+    pulled=$(image_id "$repository@$digest")
+}
+
+# After a crash, the unit has a later container than the first one.
+# shellcheck disable=SC2317 # called by note_first_replacement
+print_creation_of_new_container() {
+    created=$(podman_says container inspect --format '{{.Created.UnixNano}}' "${name##*/}")
+    [ "$(systemctl show --property NRestarts --value "$next")" != 0 ] || [ "$(wc -l <"$work/members")" -ne 1 ] || echo "$created"
 }
 
 # One without a health check, or that was unhealthy before, must run for ten seconds on end.

@@ -4,6 +4,7 @@
 #   repair_services NEVER SERVICE...    NEVER is as NANNY_NEVER_RESTART
 #
 # It prints a row for each service: "restarted" and its name, or "left", its name and the reason, separated by tabs.
+# With is_dry_run set, it only prints them.
 
 repair_services() {
     exec </dev/null 2>/dev/null
@@ -17,8 +18,10 @@ repair_services() {
     note_service_kinds
     for service; do
         if may_repair; then
-            limited systemctl reset-failed -- "$service.service"
-            limited systemctl restart -- "$service.service"
+            if [ -z "${is_dry_run:-}" ]; then
+                limited systemctl reset-failed -- "$service.service"
+                limited systemctl restart -- "$service.service"
+            fi
             printf 'restarted\t%s\n' "$service"
         else
             printf 'left\t%s\t%s\n' "$service" "$spared"

@@ -29,6 +29,7 @@ main() {
     begin_downloads
     settle_rpm
     look_before
+    revert_if_asked
     warn_of_idle_exclusions
     choose_command
     write_locks
@@ -48,6 +49,7 @@ main() {
     cp "$work/replaced" "$work/autoremovals"
     hold_to_plan
     settle_download
+    save_previous_versions
 
     status=0
     if [ "$mode" = apply ] && [ -s "$work/plan" ]; then
@@ -59,6 +61,12 @@ main() {
 installed() { rpm_installed; }
 
 list_packages() { rpm_list; }
+
+# download_originals DIRECTORY: for rpm-revert.sh.
+download_originals() {
+    # shellcheck disable=SC2046 # names without blanks
+    (planned_zypper "$work/nolocks" --no-refresh -q --pkg-cache-dir "$1" download $(awk -F '\t' '{ print $1 "=" $2 }' "$work/to-save"))
+}
 
 # A rolling release is only whole after a "dup": "update" may keep back what was split or renamed. Its version is a date.
 choose_command() {

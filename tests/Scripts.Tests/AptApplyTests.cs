@@ -26,21 +26,15 @@ public sealed class AptApplyTests
     }
 
     [Fact]
-    public async Task Says_which_packages_run_a_program_set_the_kernel_or_are_half_installed()
+    public async Task A_failed_installation_names_the_versions_that_it_has_tried()
     {
         await using var machine = await DebianMachine.Start();
-        await machine.Install(new("lab-web", "1.0"), new("lab-net", "1.0"), new("lab-zip", "1.0"));
-        await machine.Publish(
-            new Package("lab-web", "2.0") { Fields = "Source: web", Ships = "/usr/sbin/lab-webd" },
-            new Package("lab-net", "2.0") { PostInstall = "true sysctl" },
-            new Package("lab-zip", "2.0") { PostInstall = "exit 1" });
-        await machine.Succeed("cp /bin/sleep /var/tmp/lab-webd; /var/tmp/lab-webd 600 >/dev/null 2>&1 &");
+        await machine.Install(new Package("lab-zip", "1.0"));
+        await machine.Publish(new Package("lab-zip", "2.0") { PostInstall = "exit 1" });
 
-        var traits = (await machine.Patch()).Document.PackageTraits!.OrderBy(package => package.Name, StringComparer.Ordinal);
+        var tried = Assert.Single((await machine.Patch()).Document.PackageTraits!);
 
-        Assert.Equal(
-            [("lab-net", false, true, false), ("web", true, false, false), ("lab-zip", false, false, true)],
-            traits.Select(one => (one.Source, one.Runs?.Contains("process lab-webd") is true, one.SetsKernel, one.HalfInstalled)));
+        Assert.Equal(("lab-zip", "2.0"), (tried.Name, tried.Version));
     }
 
     [Theory]

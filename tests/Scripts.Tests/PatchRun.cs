@@ -63,6 +63,7 @@ internal sealed record PatchDocument(string Family, string Mode)
     public IReadOnlyList<string>? ServicesFailed { get; init; }
     public IReadOnlyList<string>? SourcesSeen { get; init; }
     public IReadOnlyList<PackageTraits>? PackageTraits { get; init; }
+    public SavedVersions? Saved { get; init; }
     public bool? Fetched { get; init; }
     public long? DownloadBytes { get; init; }
     public PatchError? Error { get; init; }
