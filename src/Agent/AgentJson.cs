@@ -3,6 +3,7 @@ using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Connection;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Session;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent;
@@ -20,4 +21,5 @@ namespace NannyOrleans.Agent;
 [JsonSerializable(typeof(Obstacle[]))]
 [JsonSerializable(typeof(ServerContact))]
 [JsonSerializable(typeof(TrackedBackup))]
+[JsonSerializable(typeof(FailedServices))]
 internal sealed partial class AgentJson : JsonSerializerContext;

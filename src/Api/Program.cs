@@ -205,6 +205,7 @@ static WebApplication Build(string[] args)
     audited.MapAdvisories();
     audited.MapRollbacks();
     audited.MapWatches();
+    audited.MapReverts();
     audited.MapDependencies();
     audited.MapHealthCoverage();
     audited.MapAlerts();

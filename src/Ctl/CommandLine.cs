@@ -65,7 +65,7 @@ internal static class CommandLine
             PackagesCommand.Build(), UpgradeCheckCommand.Build(),
             DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(),
             AuditCommand.Build(), .. LoginCommands.Build(),
-            ProtectionCommands.Build(), RollbackCommand.Build(), RestorePointCommands.Build(),
+            ProtectionCommands.Build(), RevertCommand.Build(), RollbackCommand.Build(), RestorePointCommands.Build(),
             WatchCommands.Probe(), WatchCommands.Accept(), .. DependencyCommands.Build(),
             AlertCommands.Alerts(), MuteCommands.Build(), AlertCommands.Limits(), NotificationCommands.Build(), ComplianceCommands.Build(),
             ClusterCommand.Build(), ScriptCommands.Build(), ServerCommand.Build(), AdvisoryCommands.Build(),

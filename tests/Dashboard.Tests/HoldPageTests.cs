@@ -95,27 +95,32 @@ public sealed class HoldPageTests
     }
 
     [Fact]
-    [Long] // SecondTryTests has the rule
-    public async Task A_run_shows_the_second_try_of_a_guest_whose_update_was_undone()
+    public async Task The_packages_that_a_user_chooses_are_reverted_from_the_page_of_the_guest()
     {
         await using var staged = await StagedServer.Start();
         var (tab, page) = (staged.Tab, staged.Tab.Page);
         await Stage(staged);
-        await staged.Fleet.Send("POST", "/api/schedules", """{"name":"guests","action":"patch-guests","when":"0 0 29 2 *"}""");
-        await staged.Fleet.Send("POST", "/api/schedules/guests/runs", "{}");
+        await staged.Fleet.Send("PUT", "/api/protections/default", """{"method":"snapshot","revert":true}""");
+        await staged.Fleet.Send("POST", "/api/patches", """{"agent_id":"shop","mode":"apply"}""");
+        var update = await staged.Fleet["pve1"].NextPatch();
+        string[] none = [];
+        var saved = new { days = update.SaveDays, missing = none };
+        var findings = new { mode = "apply", packages = Updates, kept_back = none, held = none, removed = none, failed = none, saved };
+        await staged.Fleet["pve1"].Report(new(update.Id, JobOutcome.Succeeded, null)
+        {
+            StandardOutput = JsonSerializer.Serialize(findings, JsonSerializerOptions.Web),
+        });
 
-        await Undo(staged, await staged.Fleet["pve1"].NextPatch(), suspect: "nginx");
-        var again = await staged.Fleet["pve1"].NextPatch();
+        await tab.Visit("/agents/shop");
+        await Expect(page.GetByText("The packages at fault are reverted without losing data.")).ToBeVisibleAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Revert…" }).ClickAsync();
+        await page.GetByRole(AriaRole.Checkbox, new() { Name = "curl" }).UncheckAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Revert", Exact = true }).ClickAsync();
 
-        await tab.Visit("/schedules/guests");
-        await Expect(Row(page, "shop")).ToContainTextAsync("A second try installs these updates, which are not held: curl.");
-        await Inspect(tab, "second-try");
-        var run = (await staged.Admin.Get("/api/schedules/guests")).Json.GetProperty("current").GetProperty("id");
-        var targets = (await staged.Admin.Get($"/api/schedules/guests/runs/{run}")).Json.GetProperty("targets");
-        var second = Assert.Single(targets.EnumerateArray()).GetProperty("second_try");
-        Assert.Equal(($"{again.Id}", """["curl"]"""), ($"{second.GetProperty("operation_id")}", $"{second.GetProperty("packages")}"));
-        await page.GetByRole(AriaRole.Link, new() { Name = "Second try" }).ClickAsync();
-        await Expect(page).ToHaveURLAsync($"/operations/{again.Id}");
+        var revert = await staged.Fleet["pve1"].NextPatch();
+        Assert.Equal(update.Id, revert.Revert!.Update);
+        Assert.Equal(Updates.Select(package => package.Name).Except(["curl"]), revert.Revert.Packages);
+        await Expect(page).ToHaveURLAsync($"/operations/{revert.Id}");
         Assert.Empty(tab.Complaints);
     }
 
@@ -157,17 +162,13 @@ public sealed class HoldPageTests
         await staged.Fleet.Send("PUT", "/api/protections/default", """{"method":"snapshot"}""");
     }
 
-    private static Task Undo(StagedServer staged, PatchJob job, string? suspect = null)
+    private static Task Undo(StagedServer staged, PatchJob job)
     {
         string[] none = [];
-        string[] service = [$"unit {suspect}.service"];
-        var traits = Updates.Select(
-            update => new { update.Name, version = update.To, source = update.Name, runs = update.Name == suspect ? service : none });
         var findings = new
         {
             mode = "apply",
             packages = Updates,
-            package_traits = suspect is null ? null : traits,
             kept_back = none,
             held = none,
             removed = none,

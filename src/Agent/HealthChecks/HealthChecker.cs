@@ -19,6 +19,12 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
     /// <summary>What else happens to the guests of this host; null when providers don't matter.</summary>
     public GuestActivity? Activity { get; init; }
 
+    public Host Host => host;
+
+    public PveGuest? Guest => guest;
+
+    public TimeProvider Clock => clock;
+
     public MachineObserver Observer => field ??= new(host, guest, order, clock, stopping) { HasNetwork = HasNetwork };
 
     public ProviderWatch Providers => field ??= new(guest, order, Activity);

@@ -10,6 +10,7 @@ namespace NannyOrleans.Agent.HealthChecks;
 internal static class HealthScripts
 {
     private static readonly string[] ServiceRules = ["services.sh", "service-kinds.sh"];
+    private static readonly string[] WriteRules = ["written-files.sh", "observe-writes.sh"];
 
     /// <summary>Observes the machine, and runs the owner's commands.</summary>
     public static string[] Observe(IEnumerable<string> commands, bool isFirst, bool hasNetwork)
@@ -31,6 +32,23 @@ internal static class HealthScripts
     /// <summary>Restarts those of the services that the restart rules permit.</summary>
     public static string[] RepairServices(ServiceRestart order, IEnumerable<string> services) =>
         Build([.. ServiceRules, "repair-services.sh"], "repair_services", "repair", [string.Join(',', order.Never), .. services]);
+
+    /// <summary>Prints the same rows, and restarts nothing.</summary>
+    public static string[] ListRepairableServices(ServiceRestart order, IEnumerable<string> services) => Build(
+        [.. ServiceRules, "repair-services.sh"], "is_dry_run=1\nrepair_services", "repairable", [string.Join(',', order.Never), .. services]);
+
+    /// <summary>Prints the machine's Unix time.</summary>
+    public static string[] ReadClock() => Build([], "date +%s; :", "clock", []);
+
+    /// <summary>Lists the data that was written since a time of the machine's own clock.</summary>
+    public static string[] ObserveWrites(long unixTime) => Build(WriteRules, "observe_writes", "writes", [$"{unixTime}"]);
+
+    /// <summary>The same after pausing the services, so that nothing is written between the search and a rollback.</summary>
+    public static string[] PauseAndObserveWrites(long unixTime, bool isContainer) =>
+        Build(WriteRules, "observe_writes", "writes", [$"{unixTime}", isContainer ? "container" : "machine"]);
+
+    /// <summary>Resumes the services after a rollback that did not happen.</summary>
+    public static string[] ResumeServices() => Build(["observe-writes.sh"], "resume_services", "resume", []);
 
     // Comments and indentation are removed, because the script has to fit into one argument of a command.
     private static string[] Build(string[] files, string call, string name, IEnumerable<string> arguments)

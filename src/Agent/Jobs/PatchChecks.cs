@@ -63,6 +63,8 @@ internal static class PatchChecks
             $"the manifests are not up to {ManifestFact.MaxCount} of the form digest:platform:digest",
         { KnownPackages: { } list } when list.Length is not 64 || !list.All(char.IsAsciiHexDigitLower) =>
             "the id of the list of packages is not a SHA-256 of 64 hex digits",
+        { SaveDays: < 1 or > 365 } => "the previous versions are not kept for 1 to 365 days",
+        { Revert: not null } => "a revert needs a protection",
         { RestartServices: not null, Mode: PatchMode.DryRun } => "a check for updates restarts no service",
         { RestartServices: not null } or { NeverRestart: not null } when !AreServices(NeverRestarted(job)) =>
             $"the services that are never restarted are not up to {ServiceRestart.MaxNever} names",
@@ -239,6 +241,22 @@ internal static class PatchChecks
         if (job.Stage is { } stage)
         {
             yield return $"NANNY_STAGE={stage}";
+        }
+
+        if (job.SaveDays is { } days)
+        {
+            yield return string.Create(CultureInfo.InvariantCulture, $"NANNY_SAVE_DAYS={days}");
+        }
+
+        if (job.SaveDays is not null || job.RevertStep is not null)
+        {
+            yield return $"NANNY_UPDATE={job.RevertStep?.Update ?? job.Id}";
+        }
+
+        if (job.RevertStep is { } step)
+        {
+            yield return $"NANNY_REVERT={string.Join(',', step.Packages)}";
+            yield return $"NANNY_FAILED_SERVICES={string.Join(',', step.Services)}";
         }
 
         foreach (var variable in ApplicationOrders.Variables(job, mayRunCommands))

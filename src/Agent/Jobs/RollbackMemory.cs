@@ -48,7 +48,9 @@ internal sealed class RollbackMemory(Host host)
         }
 
         var ofProjects = job is PatchJob { HasStages: true } ? VersionsOfUndoneProjects(end.StandardOutput) : [];
-        if (job is not PatchJob || (!LeavesHold(end) && ofProjects.Count is 0))
+        var isOnlyRevert = job is PatchJob { Revert: not null } || end.Evidence?.IsReverted() is true;
+        var reverted = isOnlyRevert ? end.Evidence?.Repair?.ListHeldVersions() ?? [] : null;
+        if (job is not PatchJob || reverted is { Count: 0 } || (reverted is null && !LeavesHold(end) && ofProjects.Count is 0))
         {
             return null;
         }
@@ -59,7 +61,7 @@ internal sealed class RollbackMemory(Host host)
             PatchVm => GuestType.Qemu,
             _ => null,
         };
-        var versions = ofProjects.Count > 0 ? ofProjects : VersionsIn(end.StandardOutput);
+        var versions = reverted ?? (ofProjects.Count > 0 ? ofProjects : VersionsIn(end.StandardOutput));
         var named = versions.Count <= UndonePackages.MaxNamed ? versions : null;
         return new(job.Id, job.Target, new(ExceptionId.Parse(job.Id.Value), type, named)) { StayedWorse = end.Code is JobCode.ProbeFailed };
     }

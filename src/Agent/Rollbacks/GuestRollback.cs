@@ -22,6 +22,9 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
     private readonly GuestLock others = new(guest);
     private readonly DateTimeOffset usualEnd = guest.Node.Clock.GetUtcNow() + UsualLockWait;
 
+    /// <summary>Runs just before the rollback command, and says why that must not run after all; null for a user's rollback.</summary>
+    public Func<Task<string?>>? FindLastObstacle { get; set; }
+
     /// <summary>Does it, and says how it went.</summary>
     /// <param name="snapshot">The snapshot's name.</param>
     /// <param name="by">When it is too late to begin. Until then a lock is waited for.</param>
@@ -175,6 +178,11 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
         while (!await TryPrepare(snapshot, by, resource))
         {
             await others.Pause();
+        }
+
+        if (FindLastObstacle is not null && await FindLastObstacle() is { } obstacle)
+        {
+            throw new StepException(obstacle);
         }
 
         return await guest.Command("rollback", snapshot);

@@ -11,14 +11,14 @@ namespace NannyOrleans.Agent.Updates;
 
 /// <summary>
 /// Makes one result of the turns of several projects. The task counts as rolled back only when nothing of it is left in the guest.
-/// Otherwise the updates of a project that was rolled back are listed as failed.
+/// Otherwise the updates of a project that was rolled back or reverted are listed as failed.
 /// </summary>
 /// <param name="ends">The turns, in their order.</param>
 /// <param name="unreached">The projects that got no turn.</param>
 internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyList<ProjectPlan> unreached)
 {
-    private readonly ProjectEnd[] undone = [.. ends.Where(end => end.Evidence.RolledBack)];
-    private readonly ProjectEnd[] kept = [.. ends.Where(end => !end.Evidence.RolledBack)];
+    private readonly ProjectEnd[] undone = [.. ends.Where(end => end.IsUndone)];
+    private readonly ProjectEnd[] kept = [.. ends.Where(end => !end.IsUndone)];
 
     /// <summary>Of each command its first failure, or else its last run.</summary>
     public IEnumerable<CommandRun> Commands => ends.SelectMany(end => end.End.Commands ?? []).GroupBy(run => run.When)
@@ -26,7 +26,8 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
 
     public IEnumerable<string?> Warnings => ends.Select(end => end.End.Warning);
 
-    private bool IsAllUndone => undone is not [] && kept.All(end => end.Effect is PatchEffect.Nothing && !end.Evidence.LeavesWorse());
+    private bool IsAllUndone => undone is not [] && undone.All(end => end.Evidence.RolledBack)
+        && kept.All(end => end.Effect is PatchEffect.Nothing && !end.Evidence.LeavesWorse());
 
     private bool IsPartlyUndone => undone is not [] && !IsAllUndone;
 
@@ -71,6 +72,7 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
                 Failed = [.. FailedIn(worse).UnionBy(StillWrong(), probe => probe.Name).Take(Evidence.MaxProbes)],
                 NoRollback = own.NoRollback ?? (first.Backup is null ? null : first.NoRollback),
                 InDoubt = worse.All(end => end.Evidence.InDoubt),
+                Repair = own.Repair,
             };
         }
 
@@ -108,7 +110,7 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
             }
 
             var failed = installed.SelectMany(end => LenientJson.Texts(end.Member("failed")));
-            var lost = ends.Where(end => (IsPartlyUndone && end.Evidence.RolledBack) || WasCutOff(end)).SelectMany(end => end.Tried());
+            var lost = ends.Where(end => (IsPartlyUndone && end.IsUndone) || WasCutOff(end)).SelectMany(end => end.Tried());
             WriteTexts(writer, "failed", failed.Concat(lost.Select(ProjectPlan.ItemOf)));
             WriteTexts(writer, "warnings", ends.SelectMany(end => LenientJson.Texts(end.Member("warnings"))).Concat(OtherFailures()));
             WriteTraits(writer);
@@ -157,7 +159,7 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
             return "nothing";
         }
 
-        return ends.Any(end => end.Effect is PatchEffect.Broken && (IsAllUndone || !end.Evidence.RolledBack)) ? "broken" : "changed";
+        return ends.Any(end => end.Effect is PatchEffect.Broken && (IsAllUndone || !end.IsUndone)) ? "broken" : "changed";
     }
 
     private string UndoneProjects()
@@ -178,7 +180,7 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
     {
         var hasWorse = kept.Any(end => end.Evidence.LeavesWorse()) || (IsPartlyUndone && StillWrong() is not []);
         var untold = ends.Where(end => end.Problem is not null && !end.Evidence.LeavesWorse())
-            .Where(end => hasWorse || (!end.Evidence.RolledBack && !ReferenceEquals(end, Failing)));
+            .Where(end => hasWorse || (!end.IsUndone && !ReferenceEquals(end, Failing)));
         foreach (var end in untold)
         {
             yield return end.Problem!;

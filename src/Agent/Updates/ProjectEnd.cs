@@ -21,6 +21,8 @@ internal sealed record ProjectEnd(ProjectPlan Project, JobEnd End, JobReport Ins
 
     public Evidence Evidence => End.Evidence ?? new();
 
+    public bool IsUndone => Evidence.RolledBack || Evidence.IsReverted();
+
     /// <summary>The document of its script; null when there is none.</summary>
     public JsonElement? Document { get; } = Parse(Installation.StandardOutput);
 

@@ -5,6 +5,7 @@ using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
+using NannyOrleans.Agent.Repairs;
 using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Applications;
@@ -36,6 +37,11 @@ internal sealed class ProtectedUpdate(
     /// <summary>True for an update that is probed only for the services that it restarts.</summary>
     public bool HasNoProtection => job.Protection!.OnlyRestartedServices;
 
+    /// <summary>True for the update of a Proxmox VE host.</summary>
+    public bool IsOfHost { get; init; }
+
+    public DateTimeOffset ReceivedAt => entry.Received.ReceivedAt;
+
     public JobSteps Journal => journal;
 
     public PveGuest? Guest => guest;
@@ -45,6 +51,8 @@ internal sealed class ProtectedUpdate(
     public HealthChecker Checker => checker;
 
     public JobProgress Progress => progress;
+
+    public RollbackGuard Guard => new(checker, journal);
 
     /// <summary>For the turn of one project, the update of all of them; null for any other update.</summary>
     public ProtectedUpdate? Whole { get; init; }
@@ -139,11 +147,11 @@ internal sealed class ProtectedUpdate(
         if (job.IsOfRelease)
         {
             await Run([new RestartAfterUpgrade(), new CommandAfter(), new ProbeAfterUpgrade()], stopping);
-            await Run([new Judge(), new TidyAfterUpgrade()], stopping);
+            await Run([new CheckWrites(), new Judge(), new TidyAfterUpgrade()], stopping);
         }
         else
         {
-            await Run([new CommandAfter(), new ProbeAfter(), new Judge(), new Tidy()], stopping);
+            await Run([new CommandAfter(), new ProbeAfter(), new RepairStep(), new CheckWrites(), new Judge(), new Tidy()], stopping);
         }
 
         await Conclude(WithCommandAfter(Installation.End!), patches, stopping);

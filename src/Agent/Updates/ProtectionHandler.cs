@@ -100,7 +100,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             await guest.UntilQuorate();
         }
 
-        var isBeforeUpdate = job is PatchJob { RestartServices: not { Alone: true } } or ProtectGuest { MayWait: true };
+        var isBeforeUpdate = job is PatchJob { RestartServices: not { Alone: true }, Revert: null } or ProtectGuest { MayWait: true };
         if (isBeforeUpdate && saving is not null && order.Policy.Saves() && !steps.IsResumed)
         {
             await saving.WaitForBackupJob(job.StartBy, progress);
@@ -113,12 +113,19 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             {
                 await OwedCommand.Conclude(conclusion, entry, runs);
             }
+            else if (job is PatchJob { Revert: not null } revert)
+            {
+                await Revert(revert, guest, entry, steps, checker, runs, progress);
+            }
             else if (job is PatchJob patch)
             {
                 // A restart of services changes nothing that a snapshot could bring back.
                 var savingOfPatch = patch.RestartServices is { Alone: true } ? null : saving;
-                await new ProtectedUpdate(patch, entry, steps, guest, savingOfPatch, checker, runs, progress) { Reporter = reporter }
-                    .Run(patches, stopping);
+                await new ProtectedUpdate(patch, entry, steps, guest, savingOfPatch, checker, runs, progress)
+                {
+                    Reporter = reporter,
+                    IsOfHost = guest is null && node is not null,
+                }.Run(patches, stopping);
             }
             else if (job is Diagnose && order.Look is not null)
             {
@@ -141,6 +148,22 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         }
     }
 
+    private async Task Revert(
+        PatchJob job, PveGuest? guest, JournalEntry entry, JobSteps steps, HealthChecker checker, UpdateRuns runs, JobProgress progress)
+    {
+        if (entry.Started is null && guest is null)
+        {
+            entry.Start(host.BootId());
+        }
+        else if (entry.Started is null && !await Begin(job, guest!, entry, progress))
+        {
+            return;
+        }
+
+        progress.Running();
+        await new RevertJob(job, guest, entry, steps, checker, runs) { HasHealthChecks = guest is not null || node is null }.Run();
+    }
+
     private HealthChecker CreateChecker(PveGuest? guest, ProtectionOrder order, CancellationToken stopping) =>
         new(host, guest, order, clock, stopping) { Activity = activity };
 
@@ -151,7 +174,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             return Cause.Invalid("this task takes no protection");
         }
 
-        if (job is LookAgain && order.Look is null)
+        if (job is LookAgain or PatchJob { Revert.IsAutomatic: true } && order.Look is null)
         {
             return Cause.Invalid("it does not say what to probe");
         }

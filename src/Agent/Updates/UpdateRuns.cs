@@ -82,6 +82,14 @@ internal sealed class UpdateRuns(
         return Repeated(step, name => Attempt(name, job, script: null, progress.Cancelled), waitsForVm: false);
     }
 
+    /// <summary>Runs a step of a repair. A cancel doesn't end it, because half a revert is worse than either version.</summary>
+    public Task<JournalEntry> Repair(string step, PatchJob job, string title)
+    {
+        Log.Heading(title);
+        var run = job with { StartBy = null, Revert = null, Plan = null, Part = null, CommandBefore = null, CommandAfter = null };
+        return Repeated(step, name => Attempt(name, run, script: null, CancellationToken.None), waitsForVm: job is PatchVm);
+    }
+
     /// <summary>
     /// Runs the download of packages before a snapshot. The job is reported as waiting meanwhile: the server shows no wait of a job that
     /// runs, and the wait for the snapshot is still to come.
@@ -211,6 +219,7 @@ internal sealed class UpdateRuns(
             Applications = null,
             Manifests = null,
             KnownPackages = null,
+            SaveDays = null,
             Source = null,
         };
         return await Attempt(name, alone, script, result is null ? progress.Cancelled : CancellationToken.None);

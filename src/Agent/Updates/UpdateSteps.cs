@@ -173,7 +173,8 @@ internal sealed class ProbeAfter : IUpdateStep
             return evidence;
         }
 
-        return evidence with { NoRollback = doubt, InDoubt = true };
+        var repair = update.Job is { SaveDays: not null, Source: null } ? RepairReport.Nothing with { IsPostponed = true } : null;
+        return evidence with { NoRollback = doubt, InDoubt = true, Repair = repair };
     }
 
     private static async Task<Evidence> Probe(ProtectedUpdate update, PatchEffect effect, IReadOnlySet<CheckId>? only)
@@ -259,7 +260,7 @@ internal sealed class Judge : IUpdateStep
 
         if (!evidence.IsCleared())
         {
-            var rolledBackAt = evidence.RolledBack ? update.Journal.EndedAt("rollback") : null;
+            var rolledBackAt = evidence.LeavesWorse() ? null : update.Journal.EndedAt(evidence.RolledBack ? "rollback" : RepairStep.Ended);
             update.Warn(await new OwnersBackups(guest).ReportBackupOfBadUpdate(update.Installation.End!.StartedAt, rolledBackAt));
         }
     }
@@ -280,13 +281,20 @@ internal sealed class Judge : IUpdateStep
         var took = end.ExitCode is null ? TimeOfCutOffUpgrade(update) : end.CompletedAt - end.StartedAt;
         var snapshot = update.Evidence.Snapshot!;
         var by = update.Policy.RollbackBy(snapshot, took) + update.TimeOfCommandAfter;
+        by += (update.Journal.EndedAt(RepairStep.Ended) - update.Journal.EndedAt("after")).GetValueOrDefault();
         if (update.Restart is { } restart)
         {
             by += restart.Took + HealthWatch.BootTime;
         }
 
         update.Show(UpgradeTitles.Rollback);
-        var back = await new GuestRollback(update.Guest!, update.Journal).Run(snapshot.Name, by, async () =>
+        var rollback = new GuestRollback(update.Guest!, update.Journal);
+        if (update.Journal.Has("writes"))
+        {
+            rollback.FindLastObstacle = () => update.Guard.PauseUnlessWritten(snapshot.At);
+        }
+
+        var back = await rollback.Run(snapshot.Name, by, async () =>
         {
             await CommandAgain(update);
             var outcome = await update.Checker.CheckAfter(update.Evidence.Before!, isBooting: true);
@@ -298,6 +306,10 @@ internal sealed class Judge : IUpdateStep
         if (back.RolledBack)
         {
             await CommandAgain(update);
+        }
+        else
+        {
+            await update.Guard.ResumeIfPaused();
         }
 
         return back;

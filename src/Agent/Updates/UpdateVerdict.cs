@@ -213,7 +213,7 @@ internal static class UpdateVerdict
     /// <param name="keepsEarlier">True while an earlier update of the guest is not known to be good.</param>
     public static PostUpdateAction Decide(Evidence evidence, PatchEffect effect, JobOutcome outcome, bool keepsEarlier)
     {
-        if (evidence.Snapshot is null)
+        if (evidence.Snapshot is null || evidence.IsReverted())
         {
             return PostUpdateAction.Leave;
         }

@@ -134,7 +134,7 @@ internal static class AlertNeeds
         }
 
         var rest = After($"{name} ", After($"{name}: ", text));
-        if (alert is { Code: JobCode.RolledBack, EndedAt: null })
+        if (alert is { Code: JobCode.RolledBack or JobCode.Reverted, EndedAt: null })
         {
             var message = After($"{FailureAdvice.Of(alert.Code).Cause}: ", rest);
             return FailureNeeds.Of(machine.Id, name, new(alert.Code, message), alert.Operation, facts) with { Alert = alert };

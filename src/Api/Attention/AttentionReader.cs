@@ -160,7 +160,7 @@ internal sealed partial class AttentionReader(
     private async Task ReadHolds()
     {
         var codes = facts.Failed.Select(machine => machine.UpdateFailure?.Code).Concat(facts.Alerts.Select(alert => alert.Code));
-        if (codes.Contains(JobCode.RolledBack))
+        if (codes.Any(JobCode.IsUndone))
         {
             var visible = (await grains.Holds().All()).Where(hold => who.Sight.Sees(hold.Target.Cluster));
             facts = facts with { Holds = [.. visible.Select(hold => ExceptionView.Of(hold, name: null, facts.Now))] };

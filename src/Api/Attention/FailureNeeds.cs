@@ -51,7 +51,7 @@ internal static class FailureNeeds
             return row with { Help = new("Choose protection", page) };
         }
 
-        if (failure.Code is not JobCode.RolledBack)
+        if (!JobCode.IsUndone(failure.Code))
         {
             return row;
         }
@@ -77,7 +77,8 @@ internal static class FailureNeeds
     public static Need WithCheckAgain(Need row, AgentRow machine, Refusal failure, Rights rights)
     {
         var mayHelp = FailureAdvice.For(failure).Help is FailureHelp.TryAgain or FailureHelp.CheckAgain
-            && failure.Code is not (JobCode.NoProtection or JobCode.RolledBack or JobCode.ProbeFailed or JobCode.WorseAfterRun);
+            && !JobCode.IsUndone(failure.Code)
+            && failure.Code is not (JobCode.NoProtection or JobCode.ProbeFailed or JobCode.WorseAfterRun);
         var powers = Targets.ClusterOf(machine.Id) is { } cluster ? rights.On(cluster) : rights.Anywhere;
         if (!mayHelp || !powers.HasFlag(Powers.Operate))
         {

@@ -106,7 +106,7 @@ internal static class RollbackEndpoints
         return TypedResults.Ok(page.Operations.Select(operation => OperationView.Of(operation, null)));
     }
 
-    private static async Task<Results<Accepted<OperationView>, ValidationProblem, ProblemHttpResult>> Queue(
+    internal static async Task<Results<Accepted<OperationView>, ValidationProblem, ProblemHttpResult>> Queue(
         Outcome<OutboxEntry> entry, OperationLog log)
     {
         if (entry.IsRefused)

@@ -177,7 +177,7 @@ internal static class ReportWords
         return install.Outcome switch
         {
             UpdateOutcome.Worse when install.Failure is null => "succeeded, and the machine turned worse later",
-            UpdateOutcome.RolledBack when install.Failure is not JobCode.RolledBack => $"{result}; rolled back later",
+            UpdateOutcome.RolledBack when !JobCode.IsUndone(install.Failure) => $"{result}; rolled back later",
             UpdateOutcome.Accepted => $"{result}; the machine was worse, and a person has accepted that",
             _ => result,
         };

@@ -51,7 +51,7 @@ internal static class CoverageEndpoints
         var book = await grains.Book().Get();
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
         var fleet = await grains.ReadMembers(groups.Rules, clusters: []);
-        var coverage = new Coverage(fleet, groups.GuestSettings, book, ServerMachine.Is);
+        var coverage = new Coverage(fleet, groups.GuestSettings, book, ServerMachine.Is) { Protections = groups.Protections };
         if (coverage.Found is not { } found || (!update && !coverage.IsOpen))
         {
             notice.NothingChanged("Nothing waits for an answer.");
@@ -94,6 +94,11 @@ internal static class CoverageEndpoints
             if ((problem ?? await Store(settings, schedules, groups, new(http, grains, clock), grains, ticks)) is { } refused)
             {
                 return refused;
+            }
+
+            if (coverage.LacksReverts && await new SettingWrites(http, grains, clock).TurnRevertsOn() is { } notStored)
+            {
+                return notStored;
             }
         }
 
@@ -184,12 +189,13 @@ internal static class CoverageEndpoints
     private static async Task<CoverageView> View(IReadOnlyList<FleetMember> fleet, ScheduleBook book, IGrainFactory grains)
     {
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
-        var coverage = new Coverage(fleet, groups.GuestSettings, book, ServerMachine.Is);
+        var coverage = new Coverage(fleet, groups.GuestSettings, book, ServerMachine.Is) { Protections = groups.Protections };
         string[] schedules = [.. coverage.SchedulesOfYes().Select(change => change.Schedule.Name)];
         var watching = fleet.Where(member => member.Target is { Guest: null, Node.WatchesOnly: true });
         return new(coverage.Found, coverage.IsOpen, [.. coverage.Allows()], schedules, coverage.AgentsWithoutCommands())
         {
-            HasAgreed = book.Answers?.Any(answer => answer.Value && answer.Key is not OldCodeRestarts.ServerOption) is true,
+            HasAgreed = book.Answers?.Any(answer =>
+                answer.Value && answer.Key is not (OldCodeRestarts.ServerOption or Coverage.Revert)) is true,
             Watching = [.. watching.Select(member => member.Name).Order(StringComparer.Ordinal)],
             WaysBack = WaysBack.Of(fleet, ProtectionScopes.TurnedOn(groups.Protections), askedFor: _ => null),
         };

@@ -5,6 +5,7 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Protections;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
 
@@ -43,8 +44,23 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
             return null;
         }
 
+        // An older silo would drop the field. The shared prompt asks about it after the upgrade.
         var next = ProtectionScopes.TurnedOn(stored.Protections)[All];
+        if (!await grains.AreAllSilosUpgraded())
+        {
+            next = next with { Revert = null };
+        }
+
         return stored.JudgeProtection(All, next, who, errors: []).Problem
             ?? await Store("put-protection", All, "method: not set -> snapshot-or-backup", () => groups.Protect(All, next));
+    }
+
+    /// <summary>Turns reverts on for all machines.</summary>
+    public async Task<ProblemHttpResult?> TurnRevertsOn()
+    {
+        const string All = ProtectionScopes.Default;
+        var groups = grains.GetGrain<IGroupsGrain>(0);
+        var next = ((await groups.All()).Protections.GetValueOrDefault(All) ?? new()) with { Revert = true };
+        return await Store("put-protection", All, "revert: not set -> true", () => groups.Protect(All, next));
     }
 }

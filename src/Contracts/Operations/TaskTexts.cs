@@ -24,6 +24,7 @@ internal static class TaskTexts
     public static string Status(OperationRecord task) => task switch
     {
         { Failure.Code: JobCode.RolledBack } => "undone",
+        { Failure.Code: JobCode.Reverted } => "reverted",
         { Status: OperationStatus.Pending } => "waiting",
         { IsTimedOutReboot: true } => "timeout",
         { Status: not OperationStatus.Succeeded } => task.Status.ToString().ToLowerInvariant(),

@@ -21,6 +21,10 @@ public sealed record AftercareView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsAfterRun { get; init; }
 
+    /// <summary>True while an automatic repair is due, or waits for the health check that confirms it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRepairing { get; init; }
+
     internal static AftercareView Of(MachineUpdates ledger)
     {
         AftercareView view = new("none", null, null, null, [], null);
@@ -32,6 +36,7 @@ public sealed record AftercareView(
         return view with
         {
             OpenFailure = UpdateLedger.OpenFailure(ledger)?.Operation.Value,
+            IsRepairing = ledger.Watch is { IsRepairDue: true } or { IsRepaired: true },
             IsAfterRun = ledger.Watch is { IsAfterRun: true },
         };
     }

@@ -63,6 +63,7 @@ internal static class MachineCommands
         {
             null => null,
             JobCode.RolledBack => "update undone",
+            JobCode.Reverted => "update reverted",
             JobCode.RollbackFailed => "rollback failed",
             _ => "last installation failed",
         };

@@ -29,10 +29,10 @@ internal sealed class StatusRow(
     public int RunningCampaigns => campaigns;
 
     public IReadOnlyList<string> InstallationFailed =>
-        [.. ListFailures(code => code is not (null or JobCode.RolledBack or JobCode.RollbackFailed))];
+        [.. ListFailures(code => code is not (null or JobCode.RolledBack or JobCode.Reverted or JobCode.RollbackFailed))];
 
     public IReadOnlyList<string> RolledBack =>
-        [.. ListFailures(code => code is JobCode.RolledBack).Union(ListRecentRollbacks(OperationStatus.Succeeded))];
+        [.. ListFailures(JobCode.IsUndone).Union(ListRecentRollbacks(OperationStatus.Succeeded))];
 
     public IReadOnlyList<string> RollbackFailed =>
         [.. ListFailures(code => code is JobCode.RollbackFailed).Union(ListRecentRollbacks(OperationStatus.Failed))];

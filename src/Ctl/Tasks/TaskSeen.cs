@@ -46,6 +46,7 @@ internal sealed class TaskSeen(Answer<TaskView> answer)
     public string StatusText => View.StatusText ?? View.Status switch
     {
         "failed" when Why is JobCode.RolledBack => "undone",
+        "failed" when Why is JobCode.Reverted => "reverted",
         "succeeded" when ReleaseLines.IsBlocked(this) => TaskView.Blocked,
         "succeeded" when ReleaseLines.IsPartlyTried(this) => TaskView.PartlyTried,
         var status => status,

@@ -131,7 +131,7 @@ public static class AlertMachine
     private static IReadOnlyList<string>? SubjectsAfter(Alert alert, Alert found)
     {
         var subjects = found.Subjects;
-        if (subjects is not null && (alert.Kind is AlertKind.Exploited || alert.Code is JobCode.RolledBack))
+        if (subjects is not null && (alert.Kind is AlertKind.Exploited || JobCode.IsUndone(alert.Code)))
         {
             subjects = Subjects(subjects.Concat(alert.Subjects ?? [])) ?? subjects;
         }

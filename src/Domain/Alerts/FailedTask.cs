@@ -54,16 +54,22 @@ public sealed record FailedTask(
             return null;
         }
 
+        // So is one that an automatic repair could not help.
+        if (ended is { Work: WorkKind.Revert, Origin: OperationOrigin.Automatic } && failure.Code is not JobCode.Reverted)
+        {
+            return null;
+        }
+
         // What an earlier release has stored is news only around the upgrade.
         if (ended.ReportedAt is null && now - ended.CompletedAt > OlderNewsKept)
         {
             return null;
         }
 
-        var source = isInstallation ? UpdateLedger.SourceOf(ended) : null;
+        var source = isInstallation || failure.Code is JobCode.Reverted ? UpdateLedger.SourceOf(ended) : null;
         return new(ended.Id.Value, ended.Cluster, ended.Target, source, failure.Code, failure.Message, ended.ReportedAt ?? now)
         {
-            Undone = failure.Code is JobCode.RolledBack ? VersionsOf(ended) : null,
+            Undone = JobCode.IsUndone(failure.Code) ? VersionsOf(ended) : null,
         };
     }
 
@@ -73,6 +79,12 @@ public sealed record FailedTask(
         var installed = (update.Findings?.Packages ?? []).OfType<PackageChange>().Select(package => $"{package.Name}={package.To}");
         var failed = (update.Findings?.Failed ?? []).Select(name => $"{name}={planned[name].FirstOrDefault()}");
         var versions = installed.Concat(failed).Select(version => Notifications.Message.Line(version, 150));
+        if (update.Evidence?.IsReverted() is true)
+        {
+            versions = update.Evidence.Repair!.ListHeldVersions()
+                .Select(held => Notifications.Message.Line($"{held.Key}={held.Value}", 150));
+        }
+
         return AlertMachine.Subjects(versions) ?? [update.Id.Value];
     }
 }

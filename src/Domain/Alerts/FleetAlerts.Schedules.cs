@@ -78,7 +78,7 @@ public sealed partial class FleetAlerts
         bool WillBeInstalled(OpenUpdates pending)
         {
             var failed = withOwnHolds.Contains(pending.Machine) ? [] : failures[pending.Machine];
-            var times = failed.Select(alert => alert.Code is JobCode.RolledBack ? now : alert.FailedAt ?? alert.BeganAt);
+            var times = failed.Select(alert => JobCode.IsUndone(alert.Code) ? now : alert.FailedAt ?? alert.BeganAt);
             var since = times.Append(pending.Since).Max();
             return cures.WillInstall(pending with { Since = since }, Machines[pending.Machine].Groups, settings);
         }

@@ -230,7 +230,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
 
     /// <summary>The open alerts of undone updates that still last. They are found again so that their texts follow their holds.</summary>
     public IEnumerable<Alert> StillUndone(IEnumerable<Alert> open) =>
-        open.Where(alert => alert is { Kind: AlertKind.PatchFailed, Code: JobCode.RolledBack } && CannotResolve(alert));
+        open.Where(alert => alert is { Kind: AlertKind.PatchFailed, Code: JobCode.RolledBack or JobCode.Reverted } && CannotResolve(alert));
 
     /// <summary>A campaign that is paused, and began a week ago; null for another. Its cluster can have no other meanwhile.</summary>
     public Alert? OfPaused(CampaignState campaign, DateTimeOffset now)
@@ -313,7 +313,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     private IEnumerable<RecordedOutcome> OpenRollbacks(string machine)
     {
         var outcomes = Ledgers.GetValueOrDefault(machine)?.All.SelectMany(summary => summary.Outcomes ?? []) ?? [];
-        return outcomes.Where(recorded => recorded is { Failure.Code: JobCode.RolledBack, Missing: not null });
+        return outcomes.Where(recorded => recorded is { Failure.Code: JobCode.RolledBack or JobCode.Reverted, Missing: not null });
     }
 
     // The failure may be known before the cluster's copy of the ledger has it.

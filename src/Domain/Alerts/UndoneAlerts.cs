@@ -17,7 +17,7 @@ public static partial class UndoneAlerts
     /// <summary>Gives an alert the sentence on the holds as they are now. Any other kind of alert stays as it is.</summary>
     public static Alert WithHolds(Alert alert, IEnumerable<ExceptionRecord> holds, DateTimeOffset now)
     {
-        if (alert.Code is not JobCode.RolledBack)
+        if (!JobCode.IsUndone(alert.Code))
         {
             return alert;
         }
@@ -39,7 +39,7 @@ public static partial class UndoneAlerts
     }
 
     /// <summary>True when an alert says that packages are held.</summary>
-    public static bool HasHolds(Alert alert) => alert.Code is JobCode.RolledBack && HoldSentence().IsMatch(alert.Text);
+    public static bool HasHolds(Alert alert) => JobCode.IsUndone(alert.Code) && HoldSentence().IsMatch(alert.Text);
 
     /// <summary>True when an alert says that a release upgrade is held. No newer version ends that.</summary>
     public static bool HoldsUpgrade(Alert alert) => HasHolds(alert) && alert.Text.EndsWith(UpgradeIsHeld, StringComparison.Ordinal);

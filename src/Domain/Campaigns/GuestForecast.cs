@@ -53,7 +53,8 @@ public sealed class GuestForecast(CampaignOrder order, IEnumerable<FleetMember> 
 
         // These do not happen again: the packages are held, the guest runs now, or the cause is known to be gone.
         var failure = member.Rows[0].UpdateFailure;
-        if (failure is null or { Code: JobCode.RolledBack or JobCode.ContainerNotRunning or JobCode.NoProtection or "cancelled" })
+        if (failure is null or { Code: JobCode.ContainerNotRunning or JobCode.NoProtection or "cancelled" }
+            || JobCode.IsUndone(failure.Code))
         {
             return null;
         }

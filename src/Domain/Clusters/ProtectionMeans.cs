@@ -25,6 +25,10 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ChecksClients { get; init; }
 
+    /// <summary>True when its agent can revert updates, and checks what a rollback would discard.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Reverts { get; init; }
+
     /// <summary>Reads them from an inventory; null without one.</summary>
     public static ProtectionMeans? Of(Inventory? inventory)
     {
@@ -44,6 +48,7 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
             Downloads = Capability.Has(inventory, Capability.Downloads) && !watchesOnly,
             WatchOnly = watchesOnly,
             ChecksClients = Capability.Has(inventory, Capability.ClientChecks),
+            Reverts = Capability.Has(inventory, Capability.Reverts),
         };
     }
 }

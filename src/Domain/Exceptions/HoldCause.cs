@@ -6,7 +6,7 @@ namespace NannyOrleans.Domain.Exceptions;
 [JsonConverter(typeof(JsonStringEnumConverter<HoldCause>))]
 public enum HoldCause
 {
-    /// <summary>The update was rolled back, so the machine has the held versions only if a person has installed them since.</summary>
+    /// <summary>The update was rolled back or reverted, so the machine has the held versions only if a user installed them.</summary>
     [JsonStringEnumMemberName("rolled-back")]
     RolledBack,
 

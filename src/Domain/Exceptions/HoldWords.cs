@@ -7,18 +7,8 @@ namespace NannyOrleans.Domain.Exceptions;
 /// <summary>Says why the server holds packages after a bad update, and what ends that.</summary>
 public static class HoldWords
 {
-    /// <summary>Begins the sentence of a reason that says why these packages are held, and not the others.</summary>
-    public const string Suspected = "Suspected";
-
     private const string ByCheck = "until a newer version appears";
     private const string ByPerson = "until a person releases it";
-
-    /// <summary>The sentence of a reason that names the suspects; null when it has none.</summary>
-    public static string? SuspicionIn(string? reason)
-    {
-        var sentence = reason?.Split(". ").FirstOrDefault(part => part.StartsWith(Suspected, StringComparison.Ordinal));
-        return sentence is null ? null : $"{sentence}.";
-    }
 
     /// <summary>The words for a hold, with days in UTC; null for a person's hold.</summary>
     public static string? Of(ExceptionRecord hold) => PackageExceptions.FindCause(hold) is { } cause

@@ -33,6 +33,18 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<JobId>? Joined { get; init; }
 
+    /// <summary>True when the failure was found after the update's own task had ended, so that a repair has yet to be tried.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRepairDue { get; init; }
+
+    /// <summary>True after a repair that seemed to help, until the next health checks confirm or refute that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRepaired { get; init; }
+
+    /// <summary>How many repairs have restarted or reverted something.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Repairs { get; init; }
+
     /// <summary>All work that is in question.</summary>
     [JsonIgnore]
     public IEnumerable<JobId> Updates => (Joined ?? []).Prepend(Update);
@@ -48,6 +60,9 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
     /// <summary>The code of <see cref="Failure"/>.</summary>
     [JsonIgnore]
     public string Code => IsAfterRun ? JobCode.WorseAfterRun : JobCode.ProbeFailed;
+
+    /// <summary>True when a repair is to start. After a day, the owner has heard of the failure and may be working on it.</summary>
+    public bool NeedsRepair(DateTimeOffset now) => IsRepairDue && now - Since < TimeSpan.FromDays(1);
 
     /// <summary>Says why schedules and campaigns leave the machine alone; null unless it is worse.</summary>
     public Refusal? LeftAlone(string name)

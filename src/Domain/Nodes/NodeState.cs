@@ -85,6 +85,7 @@ public sealed record OutboxEntry(Job Job, OperationRecord Operation, JobOutcome?
             Exclusions = Asked!.Exclusions,
             Protection = null,
             DownloadsFirst = false,
+            SaveDays = null,
             AllowsCommands = false,
             CommandBefore = null,
             CommandAfter = null,

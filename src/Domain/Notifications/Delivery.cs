@@ -274,7 +274,7 @@ public sealed record Gathering(DateTimeOffset Since, DateTimeOffset Due, IReadOn
         return this with { Alerts = [.. Alerts.Where(alert => !HasEnded(alert))] };
 
         // What a rollback has taken from a guest does not come back with the alert's end.
-        bool HasEnded(Alert alert) => alert is { EndedAt: null, Code: not JobCode.RolledBack }
+        bool HasEnded(Alert alert) => alert is { EndedAt: null, Code: not (JobCode.RolledBack or JobCode.Reverted) }
             && ends[alert.Id].Any(end => end.Key == alert.Key && end.EndedAt < Due);
     }
 

@@ -76,7 +76,8 @@ public sealed record MessageWords(string Server, TimeZoneInfo Zone)
         }
 
         // An earlier release has stored alerts with the script's cure in their text.
-        var hasCureOfFailure = message.Alerts is [{ Code: not (null or JobCode.RolledBack or JobCode.ProbeFailed) }, ..];
+        var hasCureOfFailure =
+            message.Alerts is [{ Code: not (null or JobCode.RolledBack or JobCode.Reverted or JobCode.ProbeFailed) }, ..];
         List<string> lines = [.. hasCureOfFailure ? message.Lines.Select(FailureAdvice.WithoutScriptCure) : message.Lines];
         if (lines is not [var first, ..])
         {

@@ -298,7 +298,20 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             "Find the cause before you install this update again. The machine's page shows whether packages are held.",
             FailureHelp.CheckAgain)
         {
-            Note = "The suspected packages are held. The task's page and its `evidence` say which probes failed.",
+            Note = "The update's packages are held. The task's page and its `evidence` say which health checks failed.",
+        },
+        ["reverted"] = new("was repaired by reverting part of its update",
+            "Nothing is down. The reverted packages are held until newer versions appear, and the other updates stay installed.",
+            FailureHelp.CheckAgain)
+        {
+            Note = "No data was lost. The task's `evidence.repair` lists the packages.",
+        },
+        ["revert-failed"] = new("could not be repaired by a revert",
+            "Fix the cause that the message names, or open the machine's page to roll it back.", FailureHelp.CheckAgain),
+        ["not-revertible"] = new("has no saved versions to revert to",
+            "Roll the machine back to a snapshot or backup, or install the previous version by hand.", FailureHelp.CheckAgain)
+        {
+            Note = "Versions are only saved while `revert` is on in its protection, and expire with the restore point.",
         },
         ["project-rolled-back"] = new("has a project that was rolled back after a failed update",
             "Find the cause before you update that project again. The machine's page shows which images are held.",
@@ -385,7 +398,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
     /// <summary>Says a failure in one line that begins with the machine's name and names the cause once.</summary>
     public static string Line(string machine, Refusal failure) => failure.Code switch
     {
-        JobCode.RolledBack or JobCode.ProbeFailed or JobCode.WorseAfterRestart or JobCode.WorseAfterRun => $"{machine}: {failure.Message}",
+        JobCode.RolledBack or JobCode.Reverted or JobCode.ProbeFailed or JobCode.WorseAfterRestart or JobCode.WorseAfterRun =>
+            $"{machine}: {failure.Message}",
         JobCode.NoProtection => $"{machine} was not updated: {failure.Message}",
         _ => $"{machine} {Of(failure.Code).Cause}: {WithoutScriptCure(failure.Message)}",
     };

@@ -46,6 +46,10 @@ public static class OperationMachine
     /// <summary>True for an update of which some projects were rolled back, while others keep their updates.</summary>
     public static bool HasUndoneProject(this OperationRecord operation) => operation.Findings?.Error?.Code is JobCode.ProjectRolledBack;
 
+    /// <summary>True for an update that its own task has rolled back or reverted, at least in part.</summary>
+    public static bool IsUndone(this OperationRecord update) =>
+        update.Evidence is { RolledBack: true } || update.Evidence?.IsReverted() is true || update.HasUndoneProject();
+
     /// <summary>
     /// Takes what the agent says. A final operation keeps its status for ever; of a restart that the server gave up waiting for, what comes
     /// late is noted beside it. Repeating a report changes nothing.
@@ -97,7 +101,7 @@ public static class OperationMachine
             (status, failure) = (OperationStatus.Failed, notPassed);
         }
 
-        // Traits only serve to find suspects, now or after the second round of probes.
+        // Traits only serve the hold after a failure, now or after the second health check.
         if (findings is { Traits: not null, Error: not { Code: JobCode.ProjectRolledBack } }
             && evidence is not ({ Failed: [_, ..] } or { Watched: [_, ..] }))
         {
@@ -108,7 +112,7 @@ public static class OperationMachine
         {
             Status = status,
             Failure = failure,
-            Findings = Kept(findings, operation),
+            Findings = WithoutReverted(Kept(findings, operation), evidence),
             Diagnosis = WithServerChecks(diagnosis, operation),
             Evidence = evidence,
             Commands = CommandRun.Sound(report.Commands),
@@ -121,6 +125,28 @@ public static class OperationMachine
             StartedAt = report.StartedAt ?? operation.StartedAt,
             CompletedAt = report.CompletedAt ?? now,
             ReportedAt = now,
+        };
+    }
+
+    // The script's document is from before the repair. What was reverted since counts as failed to install.
+    private static PatchFindings? WithoutReverted(PatchFindings? found, Evidence? evidence)
+    {
+        if (found is null || evidence is not { RolledBack: false, Repair.Reverted: [_, ..] reverted })
+        {
+            return found;
+        }
+
+        var names = reverted.Select(package => package.Name).ToHashSet();
+        var traits = reverted.Select(package => new PackageTraits(package.Name, package.Version, package.Name));
+        return found with
+        {
+            Packages = [.. found.Packages.Where(package => package is not null && !names.Contains(package.Name))],
+            Removed = [.. found.Removed.Except(names)],
+            Failed = [.. found.Failed.Union(reverted.Where(package => package.Version is not "").Select(package => package.Name))],
+            Traits = [.. (found.Traits ?? []).UnionBy(traits, known => known.Name)],
+            ServicesToRestart = null,
+            InstalledList = null,
+            IsListLost = found.IsListLost || found.InstalledList is not null,
         };
     }
 
@@ -146,6 +172,12 @@ public static class OperationMachine
         if (operation.Work is WorkKind.ServiceRestart)
         {
             return ServiceRestarts.Worse(evidence);
+        }
+
+        // Its agent words the result of a revert.
+        if (operation.Work is WorkKind.Revert)
+        {
+            return null;
         }
 
         // An application's script may stop a service and then fail. Where no probe has failed, the agent has made its cause one.

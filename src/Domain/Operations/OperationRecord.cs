@@ -42,6 +42,7 @@ public sealed record OperationRecord : PatchOptions
                 FlagsOf = value;
                 (Kind, Mode) = StoredWork.FieldsOf(value);
                 Accepts = value is WorkKind.Acceptance;
+                Reverts = value is WorkKind.Revert;
             }
         }
     }
@@ -253,7 +254,7 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepProgress? Steps { get; init; }
 
-    /// <summary>Of a later look, an acceptance or a rollback by hand: the update that it is about; null for other work.</summary>
+    /// <summary>Of a later look, an acceptance, a revert or a rollback by hand: the update that it is about; null for other work.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Follows { get; init; }
 
@@ -282,6 +283,11 @@ public sealed record OperationRecord : PatchOptions
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool Accepts { get; init; }
+
+    // Like the released flags, it follows from the kind of work.
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool Reverts { get; init; }
 
     // Data formats 1 and 2 have no origin. There, this name is the only mark of an automatic check.
     private OperationOrigin OriginOfOlderRecord()

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace NannyOrleans.Domain.Operations;
 
-/// <summary>What an installation says of a package of its plan, so that a failure can be laid to some packages and not to all.</summary>
+/// <summary>What an installation says of a package of its plan, for the hold after a failure.</summary>
 /// <param name="Name">The package.</param>
 /// <param name="Version">The version that was planned.</param>
 /// <param name="Source">Its source package, or its project.</param>
@@ -16,7 +16,7 @@ public sealed record PackageTraits(string Name, string Version, string Source)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Runs { get; init; }
 
-    /// <summary>True when it has settings for the kernel, or its installation script touches them.</summary>
+    /// <summary>True when it changes kernel settings. Only the scripts of earlier releases report this.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SetsKernel { get; init; }
 

@@ -102,6 +102,10 @@ public sealed record PatchFindings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Tried { get; init; }
 
+    /// <summary>What the machine has saved so that this installation can be reverted; null when it has saved nothing.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SavedVersions? Saved { get; init; }
+
     /// <summary>Names the items whose state is not known. A stopped container is left out: nothing of it runs.</summary>
     public string[] NotCompared() =>
     [
@@ -202,6 +206,7 @@ public sealed record PatchFindings(
         Tried = Names(document.Tried),
         Release = ReleaseReports.Sound(document.Release),
         Fetched = document.Fetched is true,
+        Saved = document.Saved is { Days: > 0 and <= 365 } saved ? saved with { Missing = Names(saved.Missing) ?? [] } : null,
         DownloadBytes = document is { Fetched: true, DownloadBytes: >= 0 } ? document.DownloadBytes : null,
         Traits = document.PackageTraits?.OfType<PackageTraits>().Take(MaxPackages).Where(IsSound)
             .Select(traits => traits with { Runs = Names(traits.Runs) }).ToArray(),
@@ -297,6 +302,11 @@ public sealed record PackageChange(string Name, string? From, string To, bool Se
     public override string ToString() => From is null ? $"{Name} (new {To})" : $"{Name} ({From} → {To})";
 }
 
+/// <summary>The previous versions that a machine keeps after an installation.</summary>
+/// <param name="Days">For how long it keeps them.</param>
+/// <param name="Missing">The packages whose previous version it could not save.</param>
+public sealed record SavedVersions(int Days, IReadOnlyList<string> Missing);
+
 /// <summary>An update left alone on purpose.</summary>
 /// <param name="Name">The package.</param>
 /// <param name="Reason">
@@ -348,6 +358,7 @@ internal sealed record ScriptDocument(
     bool? Fetched,
     long? DownloadBytes,
     IReadOnlyList<PackageTraits?>? PackageTraits,
+    SavedVersions? Saved,
     JsonElement Installed);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]

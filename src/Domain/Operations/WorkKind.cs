@@ -46,6 +46,10 @@ public enum WorkKind
     [JsonStringEnumMemberName("rollback")]
     Rollback,
 
+    /// <summary>Takes packages back to their versions from before an update, or repairs a machine whose update has failed late.</summary>
+    [JsonStringEnumMemberName("revert")]
+    Revert,
+
     /// <summary>Runs the probes again, some time after an update.</summary>
     [JsonStringEnumMemberName("probe")]
     Probe,

@@ -39,6 +39,9 @@ public static class WorkKinds
         [WorkKind.Rollback] = new(
             WorkType.Rollback, Traits.Changes | Traits.InLedger,
             new("Rollback", "Rolling back", "Rolling back", "Rolled back", "Could not roll back")),
+        [WorkKind.Revert] = new(
+            WorkType.Update, Traits.Changes | Traits.InLedger,
+            new("Revert", "Reverting an update", "Reverting an update of", "Reverted an update of", "Could not revert the update of")),
         [WorkKind.Probe] = new(WorkType.Update, Traits.InLedger, new("Probes", "Probing", "Probing", "Probed", "Could not probe")),
         [WorkKind.Acceptance] = new(
             WorkType.Update, Traits.InLedger, new("Acceptance", "Accepting", "Accepting", "Accepted", "Could not accept")),

@@ -16,8 +16,10 @@ public static class FollowUpProbes
     /// <summary>The refusal of what only a machine that is worse can have.</summary>
     public static readonly Refusal NotWorse = new("not-worse", "No update has left this machine worse, so nothing was done.");
 
+    /// <summary>The requester of the work that follows an update by itself.</summary>
+    public const string Automatic = "(after an update)";
+
     private const int Seconds = 3600;
-    private const string Automatic = "(after an update)";
 
     // A look that comes later is asked for again.
     private static readonly TimeSpan StartWithin = TimeSpan.FromMinutes(10);

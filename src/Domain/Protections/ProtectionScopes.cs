@@ -32,11 +32,16 @@ public static class ProtectionScopes
     public static Refusal? TooMany(int count) =>
         count > MaxCount ? new("too-many-protections", $"There may be {MaxCount} at most. Set one for a group instead.") : null;
 
-    /// <summary>The scopes with a snapshot or backup for all guests. A method that a person chose stays, also <c>none</c>.</summary>
+    /// <summary>The scopes with a snapshot or backup, and reverts, for all guests. A method that a user chose stays as it is.</summary>
     public static Dictionary<string, Protection> TurnedOn(IReadOnlyDictionary<string, Protection> scopes)
     {
         var ofAll = scopes.GetValueOrDefault(Default) ?? new();
-        return new(scopes) { [Default] = ofAll with { Method = ofAll.Method ?? ProtectionMethod.SnapshotOrBackup } };
+        if (ofAll.Method is null)
+        {
+            ofAll = ofAll with { Method = ProtectionMethod.SnapshotOrBackup, Revert = ofAll.Revert ?? true };
+        }
+
+        return new(scopes) { [Default] = ofAll };
     }
 
     /// <summary>Merges the scopes of a guest. Where its groups differ, the more cautious one counts.</summary>
@@ -51,6 +56,7 @@ public static class ProtectionScopes
             Method = ofGroups.Max(protection => protection.Method),
             Need = meant.Min(protection => protection.Need),
             Rollback = meant.Min(protection => protection.Rollback),
+            Revert = ofGroups.Min(protection => protection.Revert),
             RollbackMinutes = ofGroups.Min(protection => protection.RollbackMinutes),
             KeepDays = ofGroups.Max(protection => protection.KeepDays),
             BackupHours = ofGroups.Min(protection => protection.BackupHours),
@@ -88,7 +94,13 @@ public static class ProtectionScopes
         {
             policy = (policy ?? new()).Over(Of(scopes, guest, groups));
         }
+        else if (policy?.Revert is null && Of(scopes, target.Id, groups).Revert is true)
+        {
+            // It is the only part of a protection that also works without a snapshot.
+            policy = (policy ?? new()) with { Revert = true };
+        }
 
+        entry = Reverts.WithSavedVersions(entry, target, policy);
         if (entry.Job is PatchGuest { IsOfRelease: true, Mode: PatchMode.DryRun } plan)
         {
             var ofUpgrade = OfReleaseUpgrade(operation.Protection, Of(scopes, guest!, groups));
@@ -113,7 +125,8 @@ public static class ProtectionScopes
         }
 
         policy = GuestAgents.WithSnapshot(policy ?? new(), target.Guest, target.Node);
-        if (!policy.Saves() && policy.Probes is null or [])
+        var isRepairable = entry.Job is PatchJob { SaveDays: not null } && !target.IsHost;
+        if (!policy.Saves() && policy.Probes is null or [] && !isRepairable)
         {
             return entry;
         }

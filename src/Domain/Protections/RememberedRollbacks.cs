@@ -75,8 +75,8 @@ public static class RememberedRollbacks
     /// <param name="operation">The job's operation; null when there is none.</param>
     /// <param name="entry">The job in the outbox; null when it is not there.</param>
     public static bool WasReported(OperationRecord? operation, OutboxEntry? entry) =>
-        operation?.Evidence is { RolledBack: true } or { Failed: [_, ..] } || operation?.HasUndoneProject() is true
-        || entry?.Vm?.Failed is not null;
+        operation?.Evidence is { RolledBack: true } or { Failed: [_, ..] } or { Repair.Reverted: [_, ..] }
+        || operation?.HasUndoneProject() is true || entry?.Vm?.Failed is not null;
 
     /// <summary>The operation that a remembered rollback was, as far as holds and settings need it.</summary>
     /// <param name="rollback">What the agent remembers.</param>
@@ -163,7 +163,7 @@ public static class RememberedRollbacks
         };
 
     /// <summary>True for a job that installs updates.</summary>
-    public static bool Installs(OutboxEntry entry) => entry.Job is PatchJob { Mode: PatchMode.Apply };
+    public static bool Installs(OutboxEntry entry) => entry.Job is PatchJob { Mode: PatchMode.Apply, Revert: null };
 
     /// <summary>Adds the holds of rollbacks that an update lacks; the same entry when it has them all.</summary>
     /// <param name="update">The update, with the rules that were read for it earlier.</param>

@@ -8,7 +8,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Domain.Protections;
 
 /// <summary>
-/// Holds the suspects of an update that was rolled back or has left its machine worse, each until a newer version appears. Automatic checks
+/// Holds the packages of an update that was undone or has left its machine broken, each until a newer version appears. Automatic checks
 /// look past such a hold, since package managers do not say the version of an excluded update.
 /// </summary>
 public static class RollbackHolds
@@ -20,28 +20,47 @@ public static class RollbackHolds
     // More would leave no room for a person's own exclusions.
     private const int MostNamed = 200;
 
-    /// <summary>The hold for the <see cref="Suspects"/> of some updates, newest first; null when they changed nothing known.</summary>
+    /// <summary>The hold for some updates, newest first; null when they changed nothing known.</summary>
     /// <param name="by">The operation that takes them back.</param>
     /// <param name="undone">The updates.</param>
     /// <param name="pending">What the target's last check listed: it has the versions of packages that failed to install.</param>
     /// <param name="now">When.</param>
-    /// <param name="earlier">Earlier installations of the target that have failed.</param>
     public static ExceptionRecord? Of(
-        OperationRecord by, IReadOnlyList<OperationRecord> undone, IReadOnlyList<PendingUpdate> pending, DateTimeOffset now,
-        IReadOnlyList<OperationRecord>? earlier = null)
+        OperationRecord by, IReadOnlyList<OperationRecord> undone, IReadOnlyList<PendingUpdate> pending, DateTimeOffset now)
     {
-        var suspicions = undone.Select(SuspectsOf).ToArray();
-        var suspects = VersionsOf(undone, pending)
-            .Where(item => item.Key is ReleaseStep.Item || suspicions.Any(suspicion => suspicion.Names.Contains(item.Key)));
-        return Holding(suspects.ToDictionary(), by, undone, suspicions is [var only] ? only.Why : null, now);
+        if (by.Evidence?.IsReverted() is true && by.Work is WorkKind.Install && !UpdateSourceKind.Of(by.Source).HasProjects)
+        {
+            return OfRevert(by, now);
+        }
 
-        Suspicion SuspectsOf(OperationRecord update) =>
-            update.Id == by.Id && update.HasUndoneProject() ? Suspects.OfUndoneProjects(update) : Suspects.Of(update, earlier ?? []);
+        var versions = new Dictionary<string, string>();
+        foreach (var update in undone)
+        {
+            // A later rollback also takes back the projects that had kept their updates.
+            var images = update.HasUndoneProject() && update.Id != by.Id ? null : FailedProjects.FindImages(update);
+            foreach (var (name, version) in VersionsOf([update], pending).Where(item => images?.Contains(item.Key) is not false))
+            {
+                versions.TryAdd(name, version);
+            }
+        }
+
+        return Holding(versions, by, undone, now);
+    }
+
+    /// <summary>The hold for what a task had to revert; null when it has reverted nothing.</summary>
+    public static ExceptionRecord? OfRevert(OperationRecord task, DateTimeOffset now)
+    {
+        if (Holding(task.Evidence?.Repair?.ListHeldVersions() ?? [], task, [task], now) is not { } hold)
+        {
+            return null;
+        }
+
+        return hold with { Cause = HoldCause.RolledBack, Reason = $"Update {task.Follows ?? task.Id} was reverted" };
     }
 
     /// <summary>The hold for all packages of an update. Agents remember this one: a restored server may lack earlier updates.</summary>
     public static ExceptionRecord? OfAll(OperationRecord update, DateTimeOffset now) =>
-        Holding(VersionsOf([update], []), update, [update], why: null, now);
+        Holding(VersionsOf([update], []), update, [update], now);
 
     /// <summary>True when the installed packages of an ended task may release something: see <see cref="ReleaseInstalled"/>.</summary>
     public static bool MayShowInstalled(OperationRecord ended) =>
@@ -112,14 +131,14 @@ public static class RollbackHolds
     }
 
     private static ExceptionRecord? Holding(
-        Dictionary<string, string> versions, OperationRecord by, IReadOnlyList<OperationRecord> undone, string? why, DateTimeOffset now)
+        Dictionary<string, string> versions, OperationRecord by, IReadOnlyList<OperationRecord> undone, DateTimeOffset now)
     {
         if (versions.Count is 0)
         {
             return null;
         }
 
-        var isUndone = by.Work is WorkKind.Rollback || by.Evidence is { RolledBack: true } || by.HasUndoneProject();
+        var isUndone = by.Work is WorkKind.Rollback || by.IsUndone();
 
         // The container has the new release and keeps it. A hold would only stand in the way of the release after that.
         if (!isUndone && by.Work is WorkKind.ReleaseUpgrade && UpdateLedger.InstalledBy(by) is not null)
@@ -131,10 +150,6 @@ public static class RollbackHolds
         if (undone.Any(update => UpdateSourceKind.Of(update.Source).NeedsCommands))
         {
             reason += $". {OfApplications}";
-        }
-        else if (why is not null && !versions.ContainsKey(ReleaseStep.Item))
-        {
-            reason += $". {HoldWords.Suspected} {why}";
         }
 
         var hold = new ExceptionRecord

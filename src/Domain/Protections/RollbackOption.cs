@@ -71,7 +71,7 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
             };
         }
 
-        // An update that has failed only later has no failed probes of its own, and all its packages would be held.
+        // An update that has failed only later has no failed probes of its own, and all its projects would be held.
         OperationRecord WithProbesOfMark(OperationRecord undone)
         {
             if (undone.Id != update || undone.Evidence?.Failed is [_, ..])
@@ -79,7 +79,7 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
                 return undone;
             }
 
-            return Suspects.WithLateFailure(undone, [.. mark.Probes.Select(name => new ProbeResult(name, mark.Problem))]);
+            return FailedProjects.WithLateFailure(undone, [.. mark.Probes.Select(name => new ProbeResult(name, mark.Problem))]);
         }
     }
 

@@ -65,10 +65,12 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
         var latest = now + HandOverTimeout;
         var startBy = update.Job.StartBy < latest ? update.Job.StartBy : latest;
         var part = IsPreparing ? new UpdatePart(update.Job.Id, UpdateStep.Install) : null;
+        var saved = SavedBy(save, now);
+        var order = update.Job.Protection! with { SnapshotAt = saved.NoRollback is null ? saved.Snapshot?.At : null };
         return update with
         {
-            Job = (PatchJob)update.Job with { StartBy = startBy, Part = part },
-            Vm = this with { Saved = SavedBy(save, now) },
+            Job = (PatchJob)update.Job with { StartBy = startBy, Part = part, Protection = order },
+            Vm = this with { Saved = saved },
         };
     }
 
@@ -91,6 +93,8 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
             Failed = probes.Failed,
             InDoubt = probes.InDoubt,
             Watched = probes.Watched,
+            Repair = probes.Repair,
+            IsPaused = probes.IsPaused,
             NoRollback = probes.NoRollback ?? Saved.NoRollback,
         };
         return end with { Evidence = evidence };
@@ -99,7 +103,7 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
     /// <summary>Keeps an end that calls for a rollback; null for any other.</summary>
     public VmProtection? Keep(JobReport end)
     {
-        if (end.Evidence is not { Failed: [_, ..], Snapshot: not null, NoRollback: null })
+        if (end.Evidence is not { Snapshot: not null, NoRollback: null } evidence || !evidence.LeavesWorse())
         {
             return null;
         }
@@ -125,6 +129,13 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
 
         var snapshot = Saved!.Snapshot!;
         var startBy = update.Job.Protection!.Policy.RollbackBy(snapshot, took);
+
+        // Once the VM's services have resumed, they may accept writes that the rollback would discard.
+        if (Failed is { Evidence.IsPaused: true, CompletedAt: { } pausedAt } && pausedAt + (Evidence.PauseTime / 2) < startBy)
+        {
+            startBy = pausedAt + (Evidence.PauseTime / 2);
+        }
+
         var job = new RollBackGuest(UpdateLedger.VmRollbackOf(update.Job.Id), Seconds, Vmid, snapshot.Name) { StartBy = startBy };
         return OnHost(update, job, now);
     }

@@ -31,6 +31,14 @@ public sealed record RingRejection(string Machine, PackageVersion Version)
             return RingVersions.Of(undone, update, system).Select(version => new RingRejection(update.Target, version));
         }
 
+        // A revert has shown which packages are to blame.
+        if (update.Evidence?.IsReverted() is true || recorded.Failure?.Code is JobCode.Reverted)
+        {
+            var reverted = (recorded.Missing ?? [])
+                .Select(item => new PackageChange(item.Name, null, item.Version ?? AnyVersion, false, null));
+            return RingVersions.Of(reverted, update, system).Select(version => new RingRejection(update.Target, version));
+        }
+
         var failed = (update.Findings?.Failed ?? []).Select(name =>
         {
             var version = recorded.FailedVersions?.FirstOrDefault(item => item.Name == name)?.Version;

@@ -2,7 +2,6 @@ using NannyOrleans.Domain.Dependencies;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
-using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
@@ -12,8 +11,8 @@ using NannyOrleans.Readers;
 namespace NannyOrleans.Domain.Schedules;
 
 /// <summary>
-/// Gives each guest whose update was undone one more installation in its run: the security fixes or Compose projects that came with that
-/// update and are not held. These are further targets, in a second batch after the first one has ended. So all that withdraws a target
+/// Gives each guest whose update was undone one more installation in its run, for the Compose projects that came with that update and
+/// are not held. These are further targets, in a second batch after the first one has ended. So all that withdraws a target
 /// withdraws them too.
 /// </summary>
 public static class SecondTries
@@ -101,7 +100,7 @@ public static class SecondTries
         var text = string.Empty;
         if (tries.Count(HasInstalled) is > 0 and var installed)
         {
-            text += $"; {installed} rolled back, then got updates without the suspects";
+            text += $"; {installed} rolled back, then got the updates that are not held";
         }
 
         if (tries.Count(target => target.Outcome is UpdateOutcome.RolledBack) is > 0 and var undone)
@@ -119,7 +118,8 @@ public static class SecondTries
     private static IEnumerable<(RunTarget Target, OperationRecord Update)> Undone(
         ScheduleRun run, IReadOnlyList<OperationRecord> operations)
     {
-        var wellAgain = operations.Where(task => task is { Work: WorkKind.Install, Evidence: { RolledBack: true, StillFailing: [] } })
+        var wellAgain = operations.Where(task => task.Work is WorkKind.Install && UpdateSourceKind.Of(task.Source).HasProjects)
+            .Where(task => task.Evidence is { RolledBack: true, StillFailing: [] } || task.Evidence?.IsReverted() is true)
             .ToDictionary(task => task.Id);
         foreach (var target in run.Targets)
         {
@@ -140,8 +140,7 @@ public static class SecondTries
         }
 
         var held = own.SelectMany(hold => hold.PackageNames).ToArray();
-        var wanted = UpdateSourceKind.Of(update.Source).HasProjects ? OfOtherProjects(update, held) : Suspects.SecurityFixesOf(update);
-        var left = wanted.Where(name => JobExclusions.CanName(name) && !HoldChecks.Covers(held, name));
+        var left = OfOtherProjects(update, held).Where(name => JobExclusions.CanName(name) && !HoldChecks.Covers(held, name));
         var room = PackagePattern.MaxCount - update.Exclusions.Union(held).Count();
         return [.. left.Distinct().Take(room)];
     }

@@ -7,18 +7,22 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Protections;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Settings;
 
 /// <summary>
-/// One question for all that was found in guests and is not updated: VMs, images and helper scripts, and the reboot of the server's own
-/// guest. Decides what a yes sets. What a person has set for a guest, a group or all is never asked about, and never changed.
+/// One question for all that was found in guests and is not updated: VMs, images and helper scripts, the reboot of the server's own
+/// guest, and reverts. Decides what a yes sets. What a user has set for a guest, a group or all is never asked about, and never changed.
 /// </summary>
 public sealed class Coverage
 {
     /// <summary>The key of VMs in <see cref="ScheduleBook.Answers"/>. Sources have their names as keys.</summary>
     public const string Vms = "vm";
+
+    /// <summary>The key of reverts in <see cref="ScheduleBook.Answers"/>.</summary>
+    public const string Revert = "revert";
 
     private const int MostNamed = 5;
 
@@ -58,6 +62,13 @@ public sealed class Coverage
     /// <summary>The schedules that select the server's own guest but skip its reboot, which a yes allows.</summary>
     public IReadOnlyList<Schedule> SkippingServer { get; }
 
+    /// <summary>The protections by scope; null when they don't matter.</summary>
+    public IReadOnlyDictionary<string, Protection>? Protections { get; init; }
+
+    /// <summary>True when updates are protected, but nobody has decided about reverts, which a yes turns on for all machines.</summary>
+    public bool LacksReverts => Protections is not null && AnswerTo(Revert) is not true
+        && Protections.Values.Any(protection => protection.Saves()) && Protections.Values.All(protection => protection.Revert is null);
+
     /// <summary>What is not updated, such as <c>1 VM, 2 Compose projects, 1 helper script</c>; null when there is nothing.</summary>
     public string? Found
     {
@@ -75,6 +86,11 @@ public sealed class Coverage
                 parts = parts.Append("1 NannyOrleans server (reboot after updates)");
             }
 
+            if (LacksReverts)
+            {
+                parts = parts.Append("all machines (revert of bad updates)");
+            }
+
             return Asked is [] ? null : string.Join(", ", parts);
         }
     }
@@ -84,7 +100,8 @@ public sealed class Coverage
     [
         .. sources.Select(source => source.Kind.Name)
             .Concat(vms is [] ? [] : [Vms])
-            .Concat(SkippingServer is [] ? [] : [OldCodeRestarts.ServerOption]),
+            .Concat(SkippingServer is [] ? [] : [OldCodeRestarts.ServerOption])
+            .Concat(LacksReverts ? [Revert] : []),
     ];
 
     /// <summary>True when something was found to whose kind nobody has said no.</summary>
@@ -122,6 +139,12 @@ public sealed class Coverage
         if (WithHelperScripts.Where(IsPrivileged).ToArray() is [_, ..] privileged)
         {
             yield return $"In a privileged container, a script can take over the host: {Names(privileged)}.";
+        }
+
+        if (LacksReverts)
+        {
+            yield return "Before each update, the machine downloads or rebuilds the installed versions and keeps them for a few days. If "
+                + "the update breaks a service, that service is restarted, and the packages at fault are reverted without losing data.";
         }
 
         foreach (var schedule in SkippingServer)

@@ -42,6 +42,11 @@ public static partial class UpdateLedger
             RecordRollback(outcomes, ended, source);
         }
 
+        if (ended is { Work: WorkKind.Revert, Evidence.Repair.Reverted: [_, ..] })
+        {
+            RecordRevert(outcomes, ended);
+        }
+
         if (ended.Mode is not null)
         {
             var lacksNothing = ended.Failure is null && LacksNothing(summary);
@@ -104,6 +109,22 @@ public static partial class UpdateLedger
         }
     }
 
+    // Only an automatic revert is a failure that stays in sight.
+    private static void RecordRevert(List<RecordedOutcome> outcomes, OperationRecord revert)
+    {
+        var update = revert.Follows!.Value;
+        var earlier = outcomes.Find(recorded => recorded.Update == update && recorded.Outcome is UpdateOutcome.RolledBack);
+        outcomes.RemoveAll(recorded => recorded.Update == update);
+        outcomes.Add(new(update, UpdateOutcome.RolledBack)
+        {
+            Failure = revert.Failure?.Code is JobCode.Reverted ? revert.Failure : earlier?.Failure,
+            Missing = Some((earlier?.Missing ?? []).Concat(ItemsReverted(revert) ?? [])),
+        });
+    }
+
+    private static MissingItem[]? ItemsReverted(OperationRecord task) =>
+        Some(task.Evidence!.Repair!.ListHeldVersions().Select(held => new MissingItem(held.Key, held.Value)));
+
     // Null for an installation that has not failed, and for one that has left its machine worse: the watch has that.
     private static RecordedOutcome? FailureOf(OperationRecord installation)
     {
@@ -114,6 +135,11 @@ public static partial class UpdateLedger
         }
 
         var missing = outcome is UpdateOutcome.RolledBack ? ItemsUndone(installation) : ItemsLeft(installation);
+        if (installation.Evidence?.IsReverted() is true)
+        {
+            missing = ItemsReverted(installation);
+        }
+
         return new(installation.Id, outcome)
         {
             // A machine lacks no release. That failure stays in sight until a person has looked.

@@ -65,6 +65,7 @@ public static partial class UpdateLedger
     private static bool MayHaveOtherPackages(OperationRecord ended) => ended switch
     {
         { Work: WorkKind.Rollback, Status: OperationStatus.Succeeded } or { Evidence.RolledBack: true } => true,
+        { Evidence.Repair.Reverted: [_, ..] } => true,
         { Work: WorkKind.ServiceRestart } => false,
         { Findings.IsListLost: true } => true,
 

@@ -27,7 +27,7 @@ public static partial class UpdateLedger
     /// <summary>Says how an update stood when its task ended. Ask <see cref="OutcomeOf"/> for how it stands now.</summary>
     public static UpdateOutcome OutcomeAtEnd(OperationRecord ended)
     {
-        if (ended.Evidence is { RolledBack: true })
+        if (ended.Evidence is { RolledBack: true } || ended.Evidence?.IsReverted() is true)
         {
             return UpdateOutcome.RolledBack;
         }
@@ -55,7 +55,7 @@ public static partial class UpdateLedger
     {
         OperationMachine.SecurityLeftOpen => UpdateOutcome.Incomplete,
         OperationMachine.PlanChanged => UpdateOutcome.PlanChanged,
-        JobCode.RolledBack => UpdateOutcome.RolledBack,
+        JobCode.RolledBack or JobCode.Reverted => UpdateOutcome.RolledBack,
         _ => UpdateOutcome.Failed,
     };
 

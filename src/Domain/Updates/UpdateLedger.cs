@@ -31,7 +31,7 @@ public static partial class UpdateLedger
 
         // A rollback or restart is of the whole machine.
         string[] sources = [SourceOf(ended)];
-        if (ended.Kind is not OperationKind.Patch)
+        if (ended is { Kind: not OperationKind.Patch, Work: not WorkKind.Revert })
         {
             sources = [.. known.All.Select(summary => summary.Source).Union([SourceName.Packages])];
         }
@@ -135,6 +135,7 @@ public static partial class UpdateLedger
             { Work: WorkKind.Install } => AfterInstallation(known, ended),
             { Work: WorkKind.Check or WorkKind.Rehearsal } => AfterCheck(known, ended),
             { Work: WorkKind.Rollback, Status: OperationStatus.Succeeded } => Unknown(ended) with { Applied = true },
+            { Work: WorkKind.Revert, Evidence.Repair.Reverted: [_, ..] } => Unknown(ended) with { Applied = true, Failure = null },
             { Work: WorkKind.Restart } => AfterRestart(known, ended),
             _ => null,
         };

@@ -15,6 +15,7 @@ public static class WatchLedger
 {
     private const int MostProbes = 100;
     private const int MostJoined = 10;
+    private const int MostRepairs = 3;
     private const int LongestProblem = 1500;
     private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(30);
@@ -38,6 +39,11 @@ public static class WatchLedger
 
             var failed = ended.Evidence?.LeavesWorse() is true ? ended.Evidence.Failed : null;
             return AfterProbes(known, ended, failed, now);
+        }
+
+        if (ended.Work is WorkKind.Revert)
+        {
+            return AfterRevert(known, ended, now);
         }
 
         if (ended is { Work: WorkKind.ServiceRestart, Evidence: { } afterServices })
@@ -91,6 +97,39 @@ public static class WatchLedger
         return isByPerson ? Soon(known, now) : known;
     }
 
+    // Only the next health check ends the mark, because a service that crashes after a minute also passes the checks of a repair.
+    private static UpdateWatch? AfterRevert(UpdateWatch? known, OperationRecord revert, DateTimeOffset now)
+    {
+        if (revert.Origin is OperationOrigin.Person)
+        {
+            var broken = revert.Evidence?.Failed is [_, ..] failed ? failed : null;
+            return AfterProbes(known is { IsRepairDue: true } ? known with { IsRepairDue = false } : known, revert, broken, now);
+        }
+
+        if (known is not { IsWorse: true })
+        {
+            return known;
+        }
+
+        var repair = revert.Evidence?.Repair;
+        if (revert.StartedAt is null || repair is { IsPostponed: true })
+        {
+            return known with { LookAt = now + ChoosePause(known, now) };
+        }
+
+        return known with
+        {
+            LookAt = now + ShortestPause,
+            IsRepairDue = false,
+            IsRepaired = repair is { IsHealthy: true },
+            Repairs = repair is { Restarted: [], Reverted: [] } ? known.Repairs : known.Repairs + 1,
+            Problem = repair is { IsHealthy: false } ? Bounded(revert.Failure?.Message) : known.Problem,
+        };
+    }
+
+    private static TimeSpan ChoosePause(UpdateWatch known, DateTimeOffset now) =>
+        TimeSpan.FromTicks(Math.Clamp((now - known.Since).Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks));
+
     // The guest's own update is only blamed when a service fails that this update has restarted.
     private static UpdateWatch? AfterRun(UpdateWatch? known, OperationRecord check, IReadOnlyList<ProbeResult> failing, DateTimeOffset now)
     {
@@ -110,6 +149,7 @@ public static class WatchLedger
             LookAt = now + ShortestPause,
             Probes = Names(known, failing.Select(probe => probe.Name)),
             Problem = Bounded(problem),
+            IsRepairDue = true,
             Joined = known is null ? null : [.. known.Updates.TakeLast(MostJoined)],
         };
     }
@@ -122,7 +162,16 @@ public static class WatchLedger
             var names = Names(known, failing.Select(probe => probe.Name));
             var cause = IsCause(known, work) ? Join(known!, work) : Of(work, now);
             var marked = cause with { LookAt = now + ShortestPause, Probes = names };
-            return cause.IsWorse ? marked : marked with { Since = now, Problem = Bounded(work.Failure?.Message) };
+            if (cause.IsWorse)
+            {
+                return marked;
+            }
+
+            // An installation has had its own repair, and a user who reboots a machine is there to look at it.
+            var isRepairDue = work.Mode is PatchMode.Apply
+                ? work.Evidence?.Repair is { IsPostponed: true }
+                : work.Origin is not OperationOrigin.Person;
+            return marked with { Since = now, Problem = Bounded(work.Failure?.Message), IsRepairDue = isRepairDue };
         }
 
         if (known is { IsWorse: true })
@@ -171,8 +220,7 @@ public static class WatchLedger
 
     private static UpdateWatch? AfterLook(UpdateWatch known, OperationRecord look, DateTimeOffset now)
     {
-        var pause = TimeSpan.FromTicks(Math.Clamp((now - known.Since).Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks));
-        var again = known with { LookAt = now + pause };
+        var again = known with { LookAt = now + ChoosePause(known, now) };
         if (look is not { Status: OperationStatus.Succeeded, Evidence.StillFailing: { } failing })
         {
             // A guest that a person has stopped gets no second look. Its snapshot goes at its end.
@@ -184,6 +232,11 @@ public static class WatchLedger
         {
             // A look that was on its way when a further update ended does not stand for that one's second look.
             return known.IsWorse || look.CreatedAt >= known.LookAt ? null : known;
+        }
+
+        if (known.IsRepaired && failing.Any(probe => probe.Problem is not FollowUpComparison.JustStarted))
+        {
+            return known with { LookAt = now, IsRepaired = false, IsRepairDue = known.Repairs < MostRepairs };
         }
 
         if (known.IsWorse || (failing.FindSilence() is not null && now - known.Since < SilentFor))
@@ -198,7 +251,15 @@ public static class WatchLedger
         }
 
         var names = Names(known, failing.Where(probe => !probe.IsOfType(CheckType.Machine)).Select(probe => probe.Name));
-        return known with { Since = now, LookAt = now + ShortestPause, Probes = names, Problem = Bounded(problem) };
+        return known with
+        {
+            Since = now,
+            LookAt = now + ShortestPause,
+            Probes = names,
+            Problem = Bounded(problem),
+            IsRepairDue = true,
+            Repairs = known.IsAfterRun ? 1 : 0,
+        };
     }
 
     private static UpdateWatch Soon(UpdateWatch known, DateTimeOffset now) => known.IsWorse ? known with { LookAt = now } : known;

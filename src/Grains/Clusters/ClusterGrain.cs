@@ -58,7 +58,7 @@ internal sealed class ClusterGrain : Grain, IClusterGrain
         vulnerabilities = new(topology, queries, findings, advisories);
         campaign = new(topology, grains, clock);
         updateChecks = new(topology, campaign, checkOptions, settings, grains, clock, logger);
-        followUps = new(topology, this, grains, clock, logger);
+        followUps = new(topology, this, settings, grains, clock, logger);
         cleanup = new(topology, grains, logger);
     }
 

@@ -8,9 +8,9 @@ using NannyOrleans.Grains.Operations;
 
 namespace NannyOrleans.Grains.Clusters;
 
-/// <summary>Repeats the health checks of machines whose last update is not yet known to be good, at the times in their ledgers.</summary>
+/// <summary>Checks or repairs the machines whose last update is not yet known to be good, at the times in their ledgers.</summary>
 internal sealed partial class FollowUpScheduler(
-    ClusterTopology topology, IGrainBase activation, IGrainFactory grains, TimeProvider clock, ILogger logger)
+    ClusterTopology topology, IGrainBase activation, PatchSettings settings, IGrainFactory grains, TimeProvider clock, ILogger logger)
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan RetryAfterRefusal = TimeSpan.FromMinutes(5);
@@ -100,9 +100,10 @@ internal sealed partial class FollowUpScheduler(
 
             // The health check is queued first, so that it doesn't wait behind the snapshot's job.
             var now = clock.GetUtcNow();
-            var check = await grains.LookAgain(target, person: null, now);
+            var isRepairing = await grains.TryStartRepair(settings, target, now);
+            var notChecked = isRepairing ? null : (await grains.LookAgain(target, person: null, now)).Refusal;
             await grains.KeepSnapshot(target, now);
-            if (check.Refusal is { Code: not WorkConflicts.Busy } refusal && requests.TryGetValue(id, out var request))
+            if (notChecked is { Code: not WorkConflicts.Busy } refusal && requests.TryGetValue(id, out var request))
             {
                 requests[id] = (request.ScheduledAt, now + RetryAfterRefusal);
                 LogNotStarted(logger, id, refusal.Message);

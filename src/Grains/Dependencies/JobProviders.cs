@@ -31,10 +31,10 @@ public sealed class JobProviders(IGrainFactory grains, IOperationHistory history
         return job with { Protection = order with { Providers = described } };
     }
 
-    // A second health check belongs to the run of the update that it follows.
+    // A second health check belongs to the run of the update that it follows. A repair only waits for providers that are failing now.
     private async Task<JobId?> FindBatch(OperationRecord operation)
     {
-        if (operation is { Batch: null, Follows: { } update })
+        if (operation is { Batch: null, Follows: { } update, Work: not WorkKind.Revert })
         {
             return (await history.Find(update.Value))?.Batch;
         }

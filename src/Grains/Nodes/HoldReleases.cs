@@ -6,7 +6,7 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Nodes;
 
-/// <summary>Releases the holds that <see cref="SuspectHolds"/> placed, once their reason is gone.</summary>
+/// <summary>Releases the holds that <see cref="BadUpdateHolds"/> placed, once their reason is gone.</summary>
 internal sealed class HoldReleases(NodeLedgers ledgers, IGrainFactory grains)
 {
     /// <summary>Releases the packages for which a task has found a newer version, or which a person has installed anyway.</summary>
@@ -15,6 +15,17 @@ internal sealed class HoldReleases(NodeLedgers ledgers, IGrainFactory grains)
         if (HeldVersions.Watches(ended) || RollbackHolds.MayShowInstalled(ended))
         {
             await grains.GetHolds().Release(ended);
+        }
+
+        // A repair has found the cause, so the hold on the whole update has had its use.
+        if (ended is { Work: WorkKind.Revert, Follows: { } update, Evidence.Repair: { IsHealthy: true, Reverted: [_, ..] } })
+        {
+            var id = ExceptionId.Parse(update.Value);
+            var holds = await grains.GetHolds().For(ExceptionTarget.Of(ended));
+            if (holds.Any(hold => hold.Id == id && hold.Cause is HoldCause.StillInstalled))
+            {
+                await grains.GetHolds().Remove(id);
+            }
         }
     }
 
@@ -39,7 +50,7 @@ internal sealed class HoldReleases(NodeLedgers ledgers, IGrainFactory grains)
         var update = await grains.GetOperation(updateId).Get();
 
         // A rolled-back update keeps its hold, because the machine is healthy only without those versions.
-        var isRolledBack = update is not null && (update.Evidence is { RolledBack: true } || update.HasUndoneProject());
+        var isRolledBack = update?.IsUndone() is true;
         if (!isRolledBack && UpdateLedger.LastGoodBefore(await ledgers.Read(acceptance)) == updateId)
         {
             await grains.GetHolds().Remove(ExceptionId.Parse(updateId.Value));

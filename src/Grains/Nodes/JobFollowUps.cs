@@ -14,7 +14,7 @@ internal sealed class JobFollowUps(
     InventoryStore inventory,
     NodeLedgers ledgers,
     AgentConnection connection,
-    SuspectHolds suspects,
+    BadUpdateHolds holds,
     HoldReleases releases,
     VmUpdateSteps vmSteps,
     Func<OutboxEntry, Task> enqueue,
@@ -40,7 +40,7 @@ internal sealed class JobFollowUps(
         var hasStartedFailing = !before.IsWorse && after is { IsWorse: true };
         if (hasStartedFailing && !before.IsAfterRun && check.Evidence is { } evidence)
         {
-            await suspects.HoldAfterLateFailure(before.Update, evidence);
+            await holds.HoldAfterLateFailure(before.Update, evidence);
         }
 
         var hasRecovered = before.IsWorse && after is null;

@@ -17,7 +17,7 @@ namespace NannyOrleans.Grains.Nodes;
 internal sealed class JobResultRecorder(
     NodeStore store,
     NodeLedgers ledgers,
-    SuspectHolds suspects,
+    BadUpdateHolds holds,
     ManifestSharing manifests,
     VmUpdateSteps vmSteps,
     HostRebootChecks rebootChecks,
@@ -41,7 +41,7 @@ internal sealed class JobResultRecorder(
         using var trace = Traces.Reported(entry, report);
 
         // The hold comes before the operation shows its result, so that an immediate retry can't install the same versions.
-        await suspects.HoldIfBlamed(entry, report);
+        await holds.HoldIfBlamed(entry, report);
         report = HostRebootChecks.AddStoppedGuestsWarning(entry, report);
         var operation = await UpdateOperation(entry, report);
         if (!report.Outcome.IsFinal())

@@ -64,7 +64,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
         ledgers = new(key.Cluster, inventory, connection, grains);
 
         // Holds
-        var suspects = new SuspectHolds(grains, clock, logger);
+        var badUpdateHolds = new BadUpdateHolds(grains, clock, logger);
         releases = new(ledgers, grains);
         rollbackGate = new(store, inventory, grains, clock, logger);
 
@@ -72,9 +72,10 @@ internal sealed class NodeGrain : Grain, INodeGrain
         var manifests = new ManifestSharing(ledgers, retry, grains, logger);
         var vmSteps = new VmUpdateSteps(store, connection, retry, grains, clock);
         var rebootChecks = new HostRebootChecks(store, inventory, grains, clock);
-        var followUps = new JobFollowUps(inventory, ledgers, connection, suspects, releases, vmSteps, Enqueue, settings, grains, clock);
-        results = new(store, ledgers, suspects, manifests, vmSteps, rebootChecks, followUps, grains, logger);
-        rollbackRecovery = new(store, inventory, suspects, results, grains, clock, logger);
+        var followUps = new JobFollowUps(
+            inventory, ledgers, connection, badUpdateHolds, releases, vmSteps, Enqueue, settings, grains, clock);
+        results = new(store, ledgers, badUpdateHolds, manifests, vmSteps, rebootChecks, followUps, grains, logger);
+        rollbackRecovery = new(store, inventory, badUpdateHolds, results, grains, clock, logger);
         abandoned = new(store, connection, results, retry, grains, clock, logger);
 
         // Sending jobs

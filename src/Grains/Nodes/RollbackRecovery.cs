@@ -11,7 +11,7 @@ namespace NannyOrleans.Grains.Nodes;
 internal sealed partial class RollbackRecovery(
     NodeStore store,
     InventoryStore inventory,
-    SuspectHolds suspects,
+    BadUpdateHolds badUpdateHolds,
     JobResultRecorder results,
     IGrainFactory grains,
     TimeProvider clock,
@@ -63,7 +63,7 @@ internal sealed partial class RollbackRecovery(
         }
 
         var operation = RememberedRollbacks.OperationOf(rollback, Key, agent, inventory.Latest.Report?.Guests ?? [], clock.GetUtcNow());
-        await suspects.Hold(RememberedRollbacks.HoldOf(rollback, operation, agentInside), operation, rollback.RestoredAs);
+        await badUpdateHolds.Hold(RememberedRollbacks.HoldOf(rollback, operation, agentInside), operation, rollback.RestoredAs);
         if (RememberedRollbacks.FindReplacedHold(rollback, operation, holds) is { } replaced)
         {
             await grains.GetHolds().Remove(replaced.Id);

@@ -39,6 +39,11 @@ public static class EvidenceVerdicts
             return !evidence.IsCleared();
         }
 
+        if (evidence.IsReverted())
+        {
+            return true;
+        }
+
         return evidence.LeavesWorse() && !evidence.InDoubt && evidence.NoRollback is not Evidence.NothingInstalled;
     }
 
@@ -67,6 +72,12 @@ public static class EvidenceVerdicts
             failed += $" {cause.TrimEnd('.')}.";
         }
 
+        if (evidence.IsReverted())
+        {
+            return (JobCode.Reverted, $"Update reverted: {failed} {evidence.Repair!.DescribeSuccess()}");
+        }
+
+        failed = string.Join(' ', (evidence.Repair?.DescribeAttempts() ?? []).Prepend(failed));
         if (!evidence.RolledBack)
         {
             return (code, $"{failed} Not rolled back: {evidence.NoRollback ?? "there is no snapshot"}.");
@@ -97,7 +108,7 @@ public static class EvidenceVerdicts
             sentences.Add("More services do not start.");
         }
 
-        if (others is not [] && evidence.RolledBack && starts is [])
+        if (others is not [] && !evidence.LeavesWorse() && starts is [])
         {
             sentences.Add($"{CheckText.Summarize(others)}.");
         }

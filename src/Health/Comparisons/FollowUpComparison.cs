@@ -8,6 +8,9 @@ namespace NannyOrleans.Health.Comparisons;
 /// <param name="order">The results before the update, the owner's settings, and the checks in question.</param>
 public sealed class FollowUpComparison(ProtectionOrder order)
 {
+    /// <summary>The failure of a service that runs again, but not for long enough to count as recovered.</summary>
+    public const string JustStarted = "it has only just started";
+
     private readonly HealthResult[] before = order.Before.ToChecks();
     private readonly CheckId[] inQuestion = [.. order.Look!.Probes.Select(CheckText.ReadId)];
     private readonly HashSet<CheckId> ignored = [.. (order.Policy.Ignore ?? []).Select(CheckText.ReadId)];
@@ -41,7 +44,7 @@ public sealed class FollowUpComparison(ProtectionOrder order)
         {
             // A service that crashes after a minute also runs for a while after somebody has started it.
             var young = inQuestion.Where(id => !ignored.Contains(id) && observed.Units.GetValueOrDefault(id)?.Age < steadyAfter);
-            findings.AddRange(young.Select(id => new Finding(id, "it has only just started", Weight.Starting)));
+            findings.AddRange(young.Select(id => new Finding(id, JustStarted, Weight.Starting)));
         }
 
         return HealthOutcome.Conclude(findings);

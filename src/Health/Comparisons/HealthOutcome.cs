@@ -8,6 +8,9 @@ namespace NannyOrleans.Health.Comparisons;
 /// <param name="Doubt">Why these are no evidence against the change; null when they are, or when there are none.</param>
 public sealed record HealthOutcome(IReadOnlyList<HealthResult> Failed, string? Doubt)
 {
+    /// <summary>The <see cref="Doubt"/> about failures that have no other known cause either.</summary>
+    public const string Unexplained = "nothing shows that the update is the cause";
+
     private static readonly CheckId Resolver = CheckId.Unit("systemd-resolved.service");
 
     /// <summary>The services that run with another process than before.</summary>
@@ -56,6 +59,6 @@ public sealed record HealthOutcome(IReadOnlyList<HealthResult> Failed, string? D
             return null;
         }
 
-        return "nothing shows that the update is the cause";
+        return Unexplained;
     }
 }

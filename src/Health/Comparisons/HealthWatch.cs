@@ -7,7 +7,8 @@ namespace NannyOrleans.Health.Comparisons;
 /// <summary>Takes one observation after another, and decides when a machine is known to be healthy or broken after a change.</summary>
 /// <param name="before">The results before the change.</param>
 /// <param name="policy">The number of tries, the waiting times and the ignored checks.</param>
-public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection policy)
+/// <param name="tries">Replaces the policy's number of tries, without shortening the wait for a service that is still starting.</param>
+public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection policy, int? tries = null)
 {
     /// <summary>How long a booting machine may be silent.</summary>
     public static readonly TimeSpan BootTime = TimeSpan.FromMinutes(3);
@@ -25,7 +26,7 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
     private readonly HashSet<CheckId> badAnswers = [];
     private readonly HashSet<CheckId> flappingAnswers = [];
     private MachineLoad? lastLoad;
-    private int triesLeft = policy.Tries ?? 20;
+    private int triesLeft = tries ?? policy.Tries ?? 20;
     private TimeSpan triesBegan;
     private TimeSpan? lastFailure;
     private string[]? invocationsAtTheEnd;
@@ -126,7 +127,7 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
             // A long start has pauses. They don't add up while the machine is busy for at least half of the time.
             if (findings.TrueForAll(finding => finding.Result.IsBadAnswer))
             {
-                triesLeft = Math.Min(triesLeft + 1, policy.Tries ?? 20);
+                triesLeft = Math.Min(triesLeft + 1, tries ?? policy.Tries ?? 20);
             }
 
             triesBegan = elapsed;

@@ -8,6 +8,7 @@ namespace NannyOrleans.Health.Comparisons;
 public static class RunComparison
 {
     private const int MostRestarts = 5;
+    private const int MostServices = 50;
 
     /// <summary>Lists the checks that count. A run can take hours, in which jobs and unstable services come and go by themselves.</summary>
     public static HashSet<CheckId> ListLastingChecks(IReadOnlyList<HealthResult> before)
@@ -25,6 +26,27 @@ public static class RunComparison
         var restartable = units.Where(id => !id.IsUserUnit && observed.Units.GetValueOrDefault(id) is { } unit && MayRestart(unit));
         return [.. restartable.Select(id => id.Service).OfType<string>().Take(MostRestarts)];
     }
+
+    /// <summary>Finds the services behind failed checks, whether or not they may be restarted.</summary>
+    public static FailedServices FindFailedServices(
+        IReadOnlyList<HealthResult> failed, IReadOnlyList<HealthResult> before, MachineObservation observed)
+    {
+        var subjects = failed.Select(result => result with { Id = result.Id.Subject }).ToArray();
+        var responsible = NameServices(subjects.SelectMany(result => FindResponsibleUnits(result, before, observed)));
+        var units = subjects.Select(result => observed.Units.GetValueOrDefault(result.Id)).OfType<UnitState>().ToArray();
+        var stopped = units.Where(unit => !unit.IsRunning && !unit.HasFailed && !unit.HasExitedByItself);
+
+        // A service that has not restarted since the update still runs the old code, so it can't be behind a bad answer.
+        var related = units is [] ? NameServices(observed.FindRestarted(before).Select(unit => unit.Id)) : [];
+        return new(responsible, [.. related.Except(responsible)])
+        {
+            Restartable = ChooseRestarts(failed, before, observed),
+            Stopped = NameServices(stopped.Select(unit => unit.Id)),
+        };
+    }
+
+    private static string[] NameServices(IEnumerable<CheckId> units) =>
+        [.. units.Where(id => !id.IsUserUnit).Select(id => id.Service).OfType<string>().Distinct().Take(MostServices)];
 
     // A service that was told to stop stays stopped, because its owner may be working on it.
     private static bool MayRestart(UnitState unit) =>

@@ -66,6 +66,9 @@ public static class Capability
     /// <summary>Naming and restarting its host's daemons of Ceph, and setting <c>noout</c> on single OSDs.</summary>
     public const string CephDaemons = "ceph-daemons";
 
+    /// <summary>Reverting packages and images in place, and refusing a rollback that would discard data.</summary>
+    public const string Reverts = "reverts";
+
     /// <summary>The most names in one list.</summary>
     public const int MaxCount = 200;
 
@@ -73,7 +76,7 @@ public static class Capability
     public static IReadOnlyList<string> All { get; } =
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
-        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes, CephDaemons, ClientChecks,
+        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes, CephDaemons, ClientChecks, Reverts,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

@@ -147,6 +147,21 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool DownloadsFirst { get; init; }
 
+    /// <summary>
+    /// For how many days the machine keeps the versions that this update replaces, so that it can be reverted; null to keep none. An older
+    /// agent ignores it.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? SaveDays { get; init; }
+
+    /// <summary>What the job reverts; null for a check or update. It needs <see cref="Inventories.Capability.Reverts"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RevertOrder? Revert { get; init; }
+
+    /// <summary>What one run of the script reverts. The agent sets it, and it is never sent.</summary>
+    [JsonIgnore]
+    public RevertStep? RevertStep { get; init; }
+
     /// <summary>The <c>NANNY_STAGE</c> of one run of the script; null for a whole run. The agent sets it, and it is never sent.</summary>
     [JsonIgnore]
     public string? Stage { get; init; }
@@ -186,6 +201,10 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     /// <summary>What the server knows of the guest's applications; null for a job of another source.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ApplicationOrder>? Applications { get; init; }
+
+    /// <summary>Returns the job without what selects its packages or saves their versions, for one run of a repair.</summary>
+    public PatchJob WithoutSelection() =>
+        this with { SecurityOnly = false, Autoremove = false, Exclusions = [], Versions = null, SaveDays = null };
 }
 
 /// <summary>Patches a container, by one <c>pct exec</c>.</summary>

@@ -114,6 +114,12 @@ public static class JobCode
     /// <summary>The update made the guest worse, and the guest is as before again.</summary>
     public const string RolledBack = "rolled-back";
 
+    /// <summary>The update broke the machine, and reverting some of its packages or images has repaired it. No data was lost.</summary>
+    public const string Reverted = "reverted";
+
+    /// <summary>A revert could not be done, or a repair did not help.</summary>
+    public const string RevertFailed = "revert-failed";
+
     /// <summary>The update of one project made the guest worse, and was undone. Other projects keep their updates.</summary>
     public const string ProjectRolledBack = "project-rolled-back";
 
@@ -152,4 +158,7 @@ public static class JobCode
 
     /// <summary>This agent cannot do that kind of job, or not on this kind of machine.</summary>
     public const string UnsupportedJob = "unsupported-job";
+
+    /// <summary>True for the code of a bad update that was rolled back or reverted, so that nothing is down because of it.</summary>
+    public static bool IsUndone(string? code) => code is RolledBack or Reverted;
 }

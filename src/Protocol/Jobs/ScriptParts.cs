@@ -3,6 +3,9 @@ namespace NannyOrleans.Protocol.Jobs;
 /// <summary>Puts the scripts of this release together from their files. The server and the agent both have those.</summary>
 public static class ScriptParts
 {
+    private static readonly string[] OfPackages = ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh"];
+    private static readonly string[] OfReverts = ["repair-services.sh", "written-files.sh", "save-packages.sh", "revert-packages.sh"];
+
     /// <summary>True for the file that a script is named after.</summary>
     public static bool IsScript(string file) => file.EndsWith("-update.sh", StringComparison.Ordinal);
 
@@ -29,7 +32,7 @@ public static class ScriptParts
     {
         "apt-update.sh" =>
         [
-            "common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh",
+            .. OfPackages, .. OfReverts, "apt-revert.sh",
             "apt-commands.sh", "apt-sources.sh", "apt-install.sh", "apt-security.sh", "apt-removals.sh", "apt-passwords.sh",
             "apt-list.sh", name,
         ],
@@ -38,16 +41,20 @@ public static class ScriptParts
             "common.sh", "helper-script.sh", "apt-commands.sh", "apt-install.sh", "apt-removals.sh", "release-document.sh",
             "release-sources.sh", "release-lists.sh", "release-keys.sh", "release-plan.sh", "release-traps.sh", "release-install.sh", name,
         ],
-        "dnf-update.sh" or "zypper-update.sh" =>
-            ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", "rpm.sh", name],
+        "dnf-update.sh" or "zypper-update.sh" => [.. OfPackages, .. OfReverts, "rpm.sh", "rpm-revert.sh", name],
+        "pacman-update.sh" => [.. OfPackages, .. OfReverts, name],
         "compose-update.sh" =>
         [
-            "common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh",
+            "common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh", "written-files.sh", "image-reverts.sh",
             "compose-containers.sh", "compose-files.sh", "compose-jobs.sh", "compose-addresses.sh", "compose-projects.sh",
             "compose-install.sh", name,
         ],
-        "podman-update.sh" => ["common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh", name],
+        "podman-update.sh" =>
+        [
+            "common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh", "written-files.sh", "image-reverts.sh",
+            name,
+        ],
         "application-update.sh" => ["common.sh", "applications.sh", "helper-script.sh", "helper-sources.sh", "helper-states.sh", name],
-        _ => ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", name],
+        _ => [.. OfPackages, name],
     };
 }

@@ -18,6 +18,9 @@ public sealed record Evidence
     /// <summary><see cref="NoRollback"/> of a run that has only restarted services.</summary>
     public const string NothingInstalled = "nothing was installed that a rollback could undo";
 
+    /// <summary>For how long paused services wait for a rollback. <c>observe-writes.sh</c> has the timer.</summary>
+    public static readonly TimeSpan PauseTime = TimeSpan.FromMinutes(3);
+
     /// <summary>The snapshot before the update.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RestorePoint? Snapshot { get; init; }
@@ -50,6 +53,14 @@ public sealed record Evidence
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Watched { get; init; }
 
+    /// <summary>The restarts and reverts that were tried before a rollback; null when none was considered.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RepairReport? Repair { get; init; }
+
+    /// <summary>True when a VM's own agent has paused its services for a rollback. They resume after <see cref="PauseTime"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPaused { get; init; }
+
     /// <summary>Whether the guest is as before the update again.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RolledBack { get; init; }
@@ -71,13 +82,17 @@ public sealed record Evidence
         this with { RolledBack = back.RolledBack, NoRollback = back.NoRollback, StillFailing = back.StillFailing, Backup = back.Backup };
 
     /// <summary>True when the update has made its guest worse, and the guest has stayed so.</summary>
-    public bool LeavesWorse() => Failed is [_, ..] && !RolledBack;
+    public bool LeavesWorse() => Failed is [_, ..] && !RolledBack && !IsReverted();
+
+    /// <summary>True when a revert has made the machine healthy again.</summary>
+    public bool IsReverted() => Repair is { IsHealthy: true, Reverted: [_, ..] };
 
     /// <summary>True when no part is missing or too long. An agent may say anything.</summary>
     public bool IsSound() => new[] { Snapshot, Backup }.All(point => point is null || RestorePoint.IsSound(point))
         && new[] { Unprotected, NoRollback }.All(text => text is not { Length: > 4000 })
         && new[] { Before ?? [], Failed ?? [], StillFailing ?? [] }.All(list => list.Count <= MaxProbes && list.All(IsSound))
         && (RemovedBackups ?? []) is { Count: <= MaxRemovedBackups } removed && removed.All(volume => volume is { Length: <= 500 })
+        && Repair?.IsSound() is not false
         && (Watched is null || (Watched.Count <= MaxProbes && Watched.All(name => name is { Length: <= 1000 })));
 
     private static bool IsSound(ProbeResult? probe) =>

@@ -21,6 +21,10 @@ public sealed record Protection
     /// <summary>Which guests go back by themselves; <c>without-data</c> where no scope says.</summary>
     public RollbackRule? Rollback { get; init; }
 
+    /// <summary>Whether updates save the versions that they replace, and a bad one is reverted in place; off where no scope says.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Revert { get; init; }
+
     /// <summary>The most minutes of the guest's work, beside update and probes, that it loses by itself: 1 to 1440, else 15.</summary>
     public int? RollbackMinutes { get; init; }
 
@@ -94,6 +98,7 @@ public sealed record Protection
         Method = Method ?? wider.Method,
         Need = Need ?? wider.Need,
         Rollback = Rollback ?? wider.Rollback,
+        Revert = Revert ?? wider.Revert,
         RollbackMinutes = RollbackMinutes ?? wider.RollbackMinutes,
         KeepDays = KeepDays ?? wider.KeepDays,
         Memory = Memory ?? wider.Memory,
@@ -172,11 +177,11 @@ public enum RollbackRule
     [JsonStringEnumMemberName("never")]
     Never,
 
-    /// <summary>Those with one volume.</summary>
+    /// <summary>Those with one volume, as long as no data has been written since the snapshot.</summary>
     [JsonStringEnumMemberName("without-data")]
     WithoutData,
 
-    /// <summary>Also those with data volumes, which go back too.</summary>
+    /// <summary>All, even though data volumes go back too and recent writes are lost.</summary>
     [JsonStringEnumMemberName("with-data")]
     WithData,
 }

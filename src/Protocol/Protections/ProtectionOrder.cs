@@ -43,6 +43,13 @@ public sealed record ProtectionOrder(Protection Policy, string Owner)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool OnlyRestartedServices { get; init; }
 
+    /// <summary>
+    /// When the snapshot was made, for a job that has not made it itself: the update of a VM's own agent if a rollback may follow, or a
+    /// later repair. Null for any other job.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? SnapshotAt { get; init; }
+
     /// <summary>The guests that this one depends on, directly or through others; null when none is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Provider>? Providers { get; init; }

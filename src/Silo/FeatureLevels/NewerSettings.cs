@@ -14,9 +14,13 @@ namespace NannyOrleans.Silo.FeatureLevels;
 /// </summary>
 public static class NewerSettings
 {
-    /// <summary>Asks the gate for a protection with <c>keep_backups</c>.</summary>
-    public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, Protection? protection) =>
-        protection?.KeepBackups is null ? null : await grains.RefusedByOlderRelease("Setting keep_backups");
+    /// <summary>Asks the gate for a protection with <c>keep_backups</c> or <c>revert</c>.</summary>
+    public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, Protection? protection) => protection switch
+    {
+        { KeepBackups: not null } => await grains.RefusedByOlderRelease("Setting keep_backups"),
+        { Revert: not null } => await grains.RefusedByOlderRelease("Setting revert"),
+        _ => null,
+    };
 
     /// <summary>Asks the gate for a rolling update with <c>remove_snapshots</c>, <c>accept_warnings</c> or <c>restart_ceph</c>.</summary>
     public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, CampaignOrder? order) => order switch

@@ -37,6 +37,9 @@ internal sealed class UpgradeHost : IAsyncDisposable
               probes) step probes; echo guest; cat $root/units-$(cat $root/release); echo end ;;
               dropped) script=$(printf %s "$3" | grep -v '^export PATH'); shift 3; sh -c "$script" "$@" ;;
               repair) step repair "$6"; printf 'restarted\t%s\n' "$6" ;;
+              repairable) printf 'restarted\t%s\n' "$6" ;;
+              writes) cat $root/written ${6:+$root/written-when-paused} 2>/dev/null; echo end ;;
+              resume) step resume ;;
               *) exec "$@" ;;
             esac ;;
           snapshot)

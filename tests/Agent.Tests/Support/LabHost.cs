@@ -73,7 +73,7 @@ public sealed class LabHost : IDisposable
     public void RealPct() => Command("pct", """
         echo "$*" >> $root/pct.calls
         case $1 in
-          exec) shift 3; exec "$@" ;;
+          exec) shift 3; case $4 in writes|resume) echo end ;; *) exec "$@" ;; esac ;;
           *) echo "ERROR: unknown command 'pct $1'" >&2; exit 255 ;;
         esac
         """);

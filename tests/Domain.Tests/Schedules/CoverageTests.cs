@@ -184,7 +184,8 @@ public sealed class CoverageTests
     {
         var scopes = new Dictionary<string, Protection> { ["default"] = new() { Method = stored, KeepDays = 9 } };
 
-        Assert.Equal(new() { Method = after, KeepDays = 9 }, ProtectionScopes.TurnedOn(scopes)["default"]);
+        Assert.Equal(
+            new() { Method = after, KeepDays = 9, Revert = stored is null ? true : null }, ProtectionScopes.TurnedOn(scopes)["default"]);
     }
 
     private static GuestSeen Vm(int vmid, string name) =>

@@ -57,9 +57,10 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     private string Id => machine is null ? $"{vmid}" : "systemd-01";
 
     [Fact]
-    public async Task A_new_image_is_found_without_a_pull_and_installed_and_an_unhealthy_one_is_rolled_back_and_held()
+    public async Task A_new_image_is_found_without_a_pull_and_installed_and_an_unhealthy_one_is_reverted_and_held()
     {
         await Begin(0, Shop, "docker compose up -d");
+        await lab.Put($"{vmid}", """{"revert":true}""");
         var good = await Push("two", "echo kept >/data/orders");
         await Shell(": >/var/log/registry.log");
         await Run("dry-run", null);
@@ -73,10 +74,11 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await RunSchedule(null);
         Assert.Equal("two\n1", await Shell("docker exec shop-web-1 busybox cat /version; docker images -q | wc -l"));
 
-        var bad = await Push("bad", "echo lost >/data/orders");
-        await RunSchedule("rolled-back");
+        var bad = await Push("bad");
+        await RunSchedule("reverted");
         await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => $"{holds}".Contains(bad), "the hold");
         await Runs();
+        Assert.Equal(("two", 0), (await Versions("web-1"), lab.Tasks("vzrollback", vmid)));
         Assert.Equal("kept", await Shell("cat /var/lib/docker/volumes/shop_data/_data/orders"));
         Assert.Equal("two", await Shell("docker run --rm --network none 127.0.0.1:5000/shop:1 busybox cat /version"));
 
@@ -85,6 +87,21 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await Push("three");
         await RunSchedule(null, "checks");
         await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => !$"{holds}".Contains(bad), "the release");
+    }
+
+    [Fact]
+    [Long]
+    public async Task An_unhealthy_image_that_has_written_data_is_neither_reverted_nor_rolled_back()
+    {
+        await Begin(8, Shop, "docker compose up -d");
+        await lab.Put($"{vmid}", """{"revert":true}""");
+        await Push("bad", "echo migrated >/data/orders");
+
+        var message = $"{(await Run("apply", "unhealthy"))["failure"]!["message"]}";
+
+        Assert.Contains("may have migrated data", message);
+        Assert.Contains("a rollback would discard", message);
+        Assert.Equal("bad\nmigrated", await Shell("docker exec shop-web-1 busybox cat /version /data/orders"));
     }
 
     [Fact]
@@ -146,6 +163,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
             rm -r /var/lib/docker-registry/docker/registry/v2/repositories/lost/_layers
             """);
         var bad = await Push("bad", "echo lost >/data/orders");
+        await AcceptDataLoss();
 
         var ended = await Run("apply", "project-rolled-back");
 
@@ -283,6 +301,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     {
         var bad = await Push("bad", "echo lost >/data/orders");
         await IsListedAs("newer");
+        await AcceptDataLoss();
 
         await Run("apply", "rolled-back");
 
@@ -290,6 +309,8 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await Runs();
         Assert.Equal("two\nkept", await Shell("docker exec shop-web-1 busybox cat /version /data/orders"));
     }
+
+    private Task AcceptDataLoss() => lab.Put($"{vmid}", """{"rollback":"with-data"}""");
 
     private async Task IsListedAs(string state)
     {

@@ -19,7 +19,7 @@ public sealed class PodmanTests(ProtectionLab lab) : IClassFixture<ProtectionLab
         """;
 
     [Fact]
-    public async Task A_unit_gets_its_new_image_and_an_unhealthy_one_is_rolled_back_and_held()
+    public async Task A_unit_gets_its_new_image_and_an_unhealthy_one_is_rolled_back_or_reverted_and_held()
     {
         Cluster.NeedContainers();
         await lab.Lab.Verb("conf", $"{Vmid}", "rootfs", $"thin:vm-{Vmid}-disk-0,size=4G");
@@ -53,6 +53,13 @@ public sealed class PodmanTests(ProtectionLab lab) : IClassFixture<ProtectionLab
         await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => $"{holds}".Contains(bad), "the hold");
         await Runs();
         Assert.Equal("two", await Shell(Version("systemd-shop")));
+
+        await lab.Put($"{Vmid}", """{"revert":true}""");
+        await Shell("lab-image shop:1 'bad again'");
+        await Run("dry-run", null);
+        await Run("apply", "reverted");
+        await Runs();
+        Assert.Equal(("two", 1), (await Shell(Version("systemd-shop")), lab.Tasks("vzrollback", Vmid)));
     }
 
     private static string Version(string container) => $"podman exec {container} busybox cat /version";

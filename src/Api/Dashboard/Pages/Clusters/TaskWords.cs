@@ -22,6 +22,7 @@ internal static class TaskWords
         { CompletedAt: null } => Now(task),
         { Failure.Code: JobCode.RolledBack, Work: WorkKind.ReleaseUpgrade } => $"{Kind(task)} undone",
         { Failure.Code: JobCode.RolledBack } => "Update undone",
+        { Failure.Code: JobCode.Reverted } => "Update reverted",
         { Status: OperationStatus.Cancelled } => $"{Kind(task)} cancelled",
         { Status: not OperationStatus.Succeeded } => $"{Kind(task)} failed",
         _ when HasOwnWords(task) => Kind(task),

@@ -14,15 +14,14 @@ using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Grains.Nodes;
 
-/// <summary>Holds the suspected packages of a bad update. It gathers the history from which <see cref="Suspects"/> chooses them.</summary>
-internal sealed partial class SuspectHolds(IGrainFactory grains, TimeProvider clock, ILogger logger)
+/// <summary>Holds the packages of a bad update: those that a revert has shown to be the cause, or else all of them.</summary>
+internal sealed partial class BadUpdateHolds(IGrainFactory grains, TimeProvider clock, ILogger logger)
 {
-    private const int MaxEarlierFailures = 100;
-
-    /// <summary>Holds the suspects if a job's final report blames its update.</summary>
+    /// <summary>Places the hold if a job's final report blames an update, or has reverted packages.</summary>
     public async Task HoldIfBlamed(OutboxEntry entry, JobReport report)
     {
-        var mayBlame = report.Evidence is { RolledBack: true } or { Failed: [_, ..] } || report.Code is JobCode.ProjectRolledBack;
+        var mayBlame = report.Evidence is { RolledBack: true } or { Failed: [_, ..] } or { Repair.Reverted: [_, ..] }
+            || report.Code is JobCode.ProjectRolledBack;
         if (!mayBlame || !report.Outcome.IsFinal())
         {
             return;
@@ -30,23 +29,27 @@ internal sealed partial class SuspectHolds(IGrainFactory grains, TimeProvider cl
 
         var operation = await grains.GetOperation(report.Id).Get() ?? entry.Operation;
         var ended = OperationMachine.Report(operation, report, clock.GetUtcNow());
-        if (ended.Evidence is { } evidence && (evidence.BlamesUpdate() || ended.HasUndoneProject()))
+        if (ended.Work is WorkKind.Revert)
+        {
+            await Hold(RollbackHolds.OfRevert(ended, clock.GetUtcNow()), ended, restoredAs: null);
+        }
+        else if (ended.Evidence is { } evidence && (evidence.BlamesUpdate() || ended.HasUndoneProject()))
         {
             await Hold(entry.Hold, ended, evidence.RestoredAs);
         }
     }
 
-    /// <summary>Holds the suspects of an update whose machine has failed a later health check.</summary>
+    /// <summary>Holds the packages of an update whose machine has failed a later health check.</summary>
     public async Task HoldAfterLateFailure(JobId updateId, Evidence evidence)
     {
         if (!evidence.InDoubt && await grains.GetOperation(updateId).Get() is { } update)
         {
-            await Hold(prepared: null, Suspects.WithLateFailure(update, evidence.StillFailing), restoredAs: null);
+            await Hold(prepared: null, FailedProjects.WithLateFailure(update, evidence.StillFailing), restoredAs: null);
         }
     }
 
     /// <summary>Places the hold for a bad update or a rollback. Idempotent.</summary>
-    /// <param name="prepared">A rollback's hold, which is known in advance. It is ignored for an update.</param>
+    /// <param name="prepared">The hold of a rollback or revert. It is ignored for an update.</param>
     /// <param name="ended">The update or rollback.</param>
     /// <param name="restoredAs">The new guest that a backup was restored as. It inherits the settings and the hold.</param>
     public async Task Hold(ExceptionRecord? prepared, OperationRecord ended, Vmid? restoredAs)
@@ -76,13 +79,7 @@ internal sealed partial class SuspectHolds(IGrainFactory grains, TimeProvider cl
     private async Task<ExceptionRecord?> CreateHold(OperationRecord update)
     {
         var pending = await grains.GetGrain<IUpdatesGrain>(0).List(new(0, int.MaxValue) { AgentId = update.Target });
-        var earlier = await grains.GetGrain<IOperationsGrain>(0).List(new(OperationKind.Patch, 0, MaxEarlierFailures)
-        {
-            Target = update.Target,
-            Mode = PatchMode.Apply,
-            Statuses = [OperationStatus.Failed],
-        });
-        return RollbackHolds.Of(update, [update], pending.Items, clock.GetUtcNow(), earlier.Operations);
+        return RollbackHolds.Of(update, [update], pending.Items, clock.GetUtcNow());
     }
 
     [LoggerMessage(2801, LogLevel.Error, "After the rollback of {Guest}, some packages are not held: {Reason}", EventName = "NotHeld")]

@@ -17,7 +17,7 @@ using static NannyOrleans.Domain.Tests.Some;
 namespace NannyOrleans.Domain.Tests.Protections;
 
 /// <summary>Which packages of a bad update are held, and what its run tries next.</summary>
-public sealed class SuspectTests
+public sealed class BadUpdateHoldTests
 {
     private static readonly PackageTraits[] Base =
     [
@@ -37,35 +37,18 @@ public sealed class SuspectTests
     private int number;
 
     [Fact]
-    public void A_site_that_answers_502_blames_what_runs_a_service_with_all_of_its_source()
-    {
-        Assert.Equal("php8.4-fpm php8.4-cli", Held(Undone(BadGateway, Php, Fix("php8.4-cli", "php8.4"), Curl, Plain("vim"))));
-    }
+    public void A_rollback_holds_the_whole_update_because_it_shows_no_single_package_to_be_at_fault() =>
+        Assert.Equal("libc6 libc-bin libssl3t64 openssl tzdata nginx curl", Held(Undone(BadGateway, Nginx, Curl)));
 
     [Fact]
-    public void The_web_server_that_answers_502_is_suspected_only_when_nothing_behind_it_is()
+    public void A_late_failure_of_a_container_holds_only_its_project()
     {
-        Assert.Equal("php8.4-fpm", Held(Undone(BadGateway, Nginx, Fix("nginx-common", "nginx"), Php)));
-        Assert.Equal("wordpress", Held(Undone(BadGateway, Nginx, Plain("wordpress"))));
-        Assert.Equal("nginx", Held(Undone(BadGateway, Nginx, Curl)));
-    }
+        var update = UndoneProjects();
+        PackageTraits[] images =
+            [new("compose:books/web", "2", "books") { Runs = ["container books-web-1"] }, new("compose:db/main", "2", "db")];
+        update = update with { Findings = update.Findings! with { Traits = images }, Evidence = new() { Failed = [] } };
 
-    [Fact]
-    public void A_failure_in_the_second_round_has_suspects_too() =>
-        Assert.Equal("nginx", Held(Suspects.WithLateFailure(PassedAndWatched(), [new("tcp port 80", "gone")])));
-
-    [Fact]
-    public void A_rollback_by_hand_after_a_failure_in_the_second_round_holds_only_the_suspects()
-    {
-        var update = PassedAndWatched();
-        var mark = new UpdateWatch(update.Id, Noon, Noon, ["unit nginx.service"]) { Problem = "nginx.service has failed" };
-        var ledger = new MachineUpdates(new(update.Id, Noon, 0, false, null) { Aftercare = mark }, OtherSources: null);
-        var guest = Container() with { Snapshots = [new(RestorePoint.NameFor(update.Id), Noon)] };
-
-        var option = Assert.Single(RollbackOption.Marked(RollbackOption.All(guest, [update], []), ledger, update));
-
-        Assert.Equal("nginx", Held(Assert.Single(option.Undone)));
-        Assert.Equal(["nginx"], option.ListHolds(Noon));
+        Assert.Equal("compose:books/web", Held(FailedProjects.WithLateFailure(update, [new("container books-web-1", "gone")])));
     }
 
     [Theory]
@@ -76,87 +59,6 @@ public sealed class SuspectTests
         var update = PassedAndWatched() with { Evidence = new() { Before = [new(probe)] } };
 
         Assert.Equal(rewindsServer, new RollbackOption(new(RestorePoint.NameFor(update.Id), Noon), update, [update]).RewindsServer());
-    }
-
-    [Theory]
-    [InlineData("name server", "dnsmasq-base")]
-    [InlineData("tcp port 80", "nginx")]
-    [InlineData("start of nginx", "nginx")]
-    [InlineData("unit postgresql@17-main.service", "postgresql-17")]
-    [InlineData("IPv4 forwarding", "procps")]
-    public void A_probe_blames_the_package_behind_it_though_that_is_a_security_update(string probe, string held)
-    {
-        var dnsmasq = Fix("dnsmasq-base", "dnsmasq") with { Runs = ["process dnsmasq"] };
-        var postgres = Fix("postgresql-17", "postgresql-17") with { Runs = ["unit postgresql@17-main.service"] };
-        var procps = Fix("procps", "procps") with { SetsKernel = true };
-        Assert.Equal(held, Held(Undone(new(probe, "gone"), dnsmasq, postgres, procps, Nginx, Php, Curl)));
-    }
-
-    [Fact]
-    public void A_half_installed_package_is_held_in_its_planned_version_and_not_those_that_dpkg_did_not_get_to()
-    {
-        var update = Undone(new("packages", "broken"), Plain("shop") with { HalfInstalled = true }, Nginx);
-        update = update with { Findings = update.Findings! with { Packages = [], Failed = ["shop", "nginx", "openssl"] } };
-        Assert.Equal(new Dictionary<string, string> { ["shop"] = "2" }, HoldOf(update).Versions);
-        Assert.Equal(["nginx", "openssl"], Suspects.SecurityFixesOf(update));
-    }
-
-    [Fact]
-    public void OpenSSL_is_suspected_when_the_error_names_it_or_only_base_packages_came()
-    {
-        Assert.Equal("libssl3t64 openssl", Held(Undone(new("start of nginx", "libssl.so.3: invalid ELF header"), Php, Plain("vim"))));
-        Assert.Equal("libssl3t64 openssl", Held(Undone(new("unit nginx.service", "failed"))));
-    }
-
-    [Fact]
-    public void Without_a_sign_ordinary_updates_are_suspected_before_security_updates()
-    {
-        Assert.Equal("wiki", Held(Undone(BadGateway, Plain("wiki"), Curl)));
-        Assert.Equal("curl", Held(Undone(BadGateway, Curl)));
-    }
-
-    [Fact]
-    public void Without_traits_only_base_packages_are_spared_and_without_failed_probes_nothing_is()
-    {
-        var update = Undone(BadGateway, Php, Curl);
-        Assert.Equal("php8.4-fpm curl", Held(update with { Findings = update.Findings! with { Traits = null } }));
-        Assert.Equal(7, HoldOf(update with { Evidence = new() { Failed = [] } }).PackageNames.Count);
-        Assert.Equal(7, RollbackHolds.OfAll(update, Noon)!.PackageNames.Count);
-    }
-
-    [Fact]
-    public void What_is_undone_twice_is_held_and_a_newer_version_of_another_package_does_not_bring_it_back()
-    {
-        var first = Undone(BadGateway, Php, Curl);
-        var second = Undone(BadGateway, Curl with { Version = "3" }, Fix("sudo", "sudo"), Plain("vim"));
-        var hold = HoldOf(second, first);
-        Assert.Equal("libc6 libc-bin libssl3t64 openssl tzdata curl vim", string.Join(' ', hold.PackageNames));
-        Assert.Contains("twice", HoldWords.SuspicionIn(hold.Reason));
-
-        var check = Undone(BadGateway, Curl with { Version = "3" }, Plain("vim") with { Version = "3" });
-        var rest = RollbackHolds.Release([hold], check with { Status = OperationStatus.Succeeded });
-        Assert.Equal(hold.PackageNames.Except(["vim"]), Assert.Single(rest).PackageNames);
-
-        var alert = new Alert(AlertKind.PatchFailed, AlertLevel.Error, "key", "Undone.", "/")
-        {
-            Code = JobCode.RolledBack,
-            Machine = second.Target,
-            Operation = second.Id.Value,
-        };
-        Assert.Equal("Undone. 8 packages are held.", UndoneAlerts.WithHolds(alert, [HoldOf(first), hold], Noon).Text);
-    }
-
-    [Fact]
-    public void Packages_without_an_old_version_are_not_undone_twice_in_different_versions()
-    {
-        var first = Undone(BadGateway, Php, Curl);
-        first = first with { Findings = first.Findings! with { Packages = [], Failed = ["curl"] } };
-        var second = Undone(BadGateway, Php, Curl with { Version = "3" });
-        second = second with { Findings = second.Findings! with { Packages = [.. second.Findings.Packages.Select(AsNew)] } };
-
-        Assert.Equal(["php8.4-fpm"], HoldOf(second, first).PackageNames);
-
-        static PackageChange AsNew(PackageChange package) => package with { From = null };
     }
 
     [Fact]
@@ -180,7 +82,7 @@ public sealed class SuspectTests
         var update = Undone(BadGateway, Nginx, Php);
         var hold = HoldOf(update);
         var check = update with { Exceptions = [new(hold.Id.Value, hold.PackageNames, null)] };
-        Assert.Equal(["php8.4-fpm"], Left(hold, check));
+        Assert.Equal(hold.PackageNames.Except(["nginx"]), Left(hold, check));
         Assert.Equal(hold.PackageNames, Left(hold, check with { Exceptions = [] }));
         Assert.Equal(hold.PackageNames, Left(HoldOf(update with { Evidence = update.Evidence! with { RolledBack = false } }), check));
 
@@ -234,16 +136,16 @@ public sealed class SuspectTests
     }
 
     [Theory]
-    [InlineData("well", "libc6 libc-bin libssl3t64 openssl")]
+    [InlineData("well", "compose:books/web compose:wiki/web")]
     [InlineData("unwell", "none")]
     [InlineData("planned", "none")]
     [InlineData("released", "none")]
     [InlineData("paused", "paused")]
     [InlineData("late", JobCode.TooLate)]
     [InlineData("stopped", "group-stopped")]
-    public void A_run_tries_the_other_security_fixes_once_where_it_may(string situation, string expected)
+    public void A_run_tries_the_other_projects_once_where_it_may(string situation, string expected)
     {
-        var update = Undone(BadGateway, Php);
+        var update = UndoneProjects();
         update = update with { Evidence = update.Evidence! with { StillFailing = situation is "unwell" ? [new("guest", "silent")] : [] } };
         var run = Scheduled.Run(new RunTarget(update.Target, "web", Key)
         {
@@ -270,8 +172,7 @@ public sealed class SuspectTests
         Assert.Equal(1, RunSummary.Of(next).Total);
     }
 
-    [Fact]
-    public void A_run_tries_the_projects_again_that_a_failed_one_has_undone_or_stopped()
+    private OperationRecord UndoneProjects()
     {
         PackageTraits[] images =
         [
@@ -281,26 +182,18 @@ public sealed class SuspectTests
             new("compose:wiki/web", "2", "wiki"),
         ];
         PackageChange[] tried = [.. images.Take(2).Select(image => new PackageChange(image.Name, "1", image.Version, false, null))];
-        var update = Undone(BadGateway) with
+        return Undone(BadGateway) with
         {
             Source = "compose",
             Findings = new(PatchMode.Apply, tried, [], [], [], [], false, [], null) { Traits = images },
         };
-        var run = Scheduled.Run(new RunTarget(update.Target, "web", Key) { Status = TargetStatus.Failed, Work = update.Id });
-        var context = new ScheduleContext(new(), run.Schedule, new([new(Domain.Access.Role.Administrator)]), Noon);
-
-        var next = SecondTries.Add(
-            run with { Batch = Id(8) }, [update], new Dictionary<JobId, UpdateOutcome>(), [HoldOf(update)], context, () => Id(++number));
-
-        Assert.Equal(["compose:books/web", "compose:wiki/web"], Assert.Single(SecondTries.Paired(next)).Second!.SecondTryOf);
     }
 
     private static PackageTraits Fix(string name, string source) => new(name, "2", source) { Security = true };
 
     private static PackageTraits Plain(string name) => new(name, "2", name);
 
-    private static ExceptionRecord HoldOf(OperationRecord update, params OperationRecord[] earlier) =>
-        RollbackHolds.Of(update, [update], [], Noon, earlier)!;
+    private static ExceptionRecord HoldOf(OperationRecord update) => RollbackHolds.Of(update, [update], [], Noon)!;
 
     private static ExceptionRecord EditReason(ExceptionRecord hold, string? reason) =>
         PackageExceptions.Change([hold], hold.Id, new(PackageNames: null, new(reason), ExpiresAt: null), Noon).Value!.Single();

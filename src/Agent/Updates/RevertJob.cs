@@ -1,0 +1,193 @@
+using NannyOrleans.Agent.Guests;
+using NannyOrleans.Agent.HealthChecks;
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Journal;
+using NannyOrleans.Agent.Repairs;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Readers;
+
+namespace NannyOrleans.Agent.Updates;
+
+/// <summary>Reverts packages of an update that has already ended: those that a user names, or those that a late failure needs.</summary>
+internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entry, JobSteps journal, HealthChecker checker, UpdateRuns runs)
+{
+    private readonly RevertOrder order = job.Revert!;
+    private readonly ProtectionOrder protection = job.Protection!;
+
+    /// <summary>False on a Proxmox VE host, which has no health checks.</summary>
+    public bool HasHealthChecks { get; init; } = true;
+
+    public async Task Run()
+    {
+        var (code, message, evidence) = order.IsAutomatic ? await Repair() : await RevertByHand();
+        runs.Log.Save();
+        var outcome = code is null ? JobOutcome.Succeeded : JobOutcome.Failed;
+        entry.Finish(outcome, code is null ? null : message, warning: code is null ? message : null, code: code, evidence: evidence);
+    }
+
+    private static Ending Refuse(string reason) => new(JobCode.RevertFailed, $"Nothing was reverted. {reason}", null);
+
+    private static string DescribeOutage(IReadOnlyList<ProbeResult> failing) => $"Health checks fail: {CheckText.Summarize(failing)}.";
+
+    private async Task<Ending> Repair()
+    {
+        var now = await CheckNow();
+        if (now.StillFailing is not [_, ..] failing)
+        {
+            return new(null, null, new() { Repair = RepairReport.Nothing with { IsHealthy = true } });
+        }
+
+        if (now.Repair is { IsPostponed: true })
+        {
+            var message = $"{DescribeOutage(failing)} The repair waits, because {now.NoRollback}.";
+            return new(JobCode.RevertFailed, message, now with { Before = null });
+        }
+
+        // What has failed for another reason since the update must not make every step look useless.
+        var only = now.Before.ToChecks().Where(result => result.Passed).Concat(failing.ToChecks()).Select(result => result.Id).ToHashSet();
+        var tools = new RepairTools(job, order.Update, protection.Before ?? [], journal, checker, runs) { Only = only };
+        var services = await tools.FindServices(failing);
+        var report = RepairReport.Nothing;
+        if (services.Stopped is [var stopped, ..])
+        {
+            report = report with { Obstacle = $"{stopped} was told to stop, so somebody may be working on it." };
+        }
+        else if (now.InDoubt && now.NoRollback is not HealthOutcome.Unexplained)
+        {
+            report = report with { Obstacle = $"{Wording.Capital(now.NoRollback!)}." };
+        }
+        else
+        {
+            (report, var lastCheck) = await new RepairLadder(DescribeCase(services, now.InDoubt), tools).Run();
+            failing = [.. failing.UnionBy(lastCheck?.Failed ?? [], probe => probe.Name)];
+        }
+
+        return report.IsHealthy ? DescribeSuccess(failing, report) : await DescribeFailure(failing, report, tools);
+    }
+
+    private static Ending DescribeSuccess(IReadOnlyList<ProbeResult> failing, RepairReport report)
+    {
+        var evidence = new Evidence { Repair = report };
+        if (report.Reverted is [])
+        {
+            return new(null, $"restarted {string.Join(", ", report.Restarted)}, which had stopped working", evidence);
+        }
+
+        evidence = evidence with { Failed = failing };
+        return new(JobCode.Reverted, evidence.DescribeFailure()!.Value.Message, evidence);
+    }
+
+    private async Task<Ending> DescribeFailure(IReadOnlyList<ProbeResult> failing, RepairReport report, RepairTools tools)
+    {
+        await tools.KeepSavedVersions();
+        List<string> sentences = [DescribeOutage(failing), .. report.DescribeAttempts()];
+        if (protection.SnapshotAt is { } since)
+        {
+            var loss = await new RollbackGuard(checker, journal).FindLoss(since) ?? "a rollback would lose no data that was found";
+            sentences.Add($"{Wording.Capital(loss)}.");
+        }
+
+        return new(JobCode.RevertFailed, string.Join(' ', sentences), new() { Repair = report, StillFailing = failing });
+    }
+
+    private RepairCase DescribeCase(FailedServices services, bool isUnexplained)
+    {
+        var scope = order.IsUncertain ? RevertScope.Libraries : RevertScope.Everything;
+
+        // A bad answer may come from a backend, unless the machine has none or a restart has helped for a while.
+        if (isUnexplained)
+        {
+            scope = order.IsRepeat || protection.Providers is null ? RevertScope.Libraries : RevertScope.Programs;
+        }
+
+        return new(services) { MayRestart = !order.IsRepeat, IsLate = true, Scope = scope };
+    }
+
+    // Before has the results of all checks as they are now, and NoRollback the reason for a doubt.
+    private Task<Evidence> CheckNow() => journal.Once("before", async () =>
+    {
+        var outcome = protection.Look is null ? new([], Doubt: null) : await checker.CheckLater();
+        var evidence = new Evidence
+        {
+            Before = await checker.CheckBefore(),
+            StillFailing = outcome.Failed.ToProbes(),
+            InDoubt = outcome.Doubt is not null,
+            NoRollback = outcome.Doubt,
+        };
+        if (outcome.Failed is [] || !order.IsAutomatic || await FindReasonToWait(outcome) is not { } reason)
+        {
+            return evidence;
+        }
+
+        return evidence with { NoRollback = reason, Repair = RepairReport.Nothing with { IsPostponed = true } };
+    });
+
+    private async Task<string?> FindReasonToWait(HealthOutcome outcome)
+    {
+        if (guest is not null && await GuestInterference.Find(guest) is { } cause)
+        {
+            return cause.Text;
+        }
+
+        if (outcome.Failed is [{ Id.Type: CheckType.Machine }])
+        {
+            return "the machine doesn't answer";
+        }
+
+        return await checker.Providers.FindDoubt(outcome.Failed);
+    }
+
+    private async Task<Ending> RevertByHand()
+    {
+        var now = HasHealthChecks ? await CheckNow() : new();
+        var tools = new RepairTools(job, order.Update, now.Before ?? [], journal, checker, runs);
+        var survey = await tools.Survey("survey");
+        if ((order.Force ? survey.Error : survey.FindObstacle()) is { } obstacle)
+        {
+            return Refuse(survey.Error is null ? $"{obstacle} Use force to revert anyway." : obstacle);
+        }
+
+        var installed = survey.Packages!.Where(package => package.IsInstalled).ToArray();
+        var chosen = Array.FindAll(installed, package => order.Packages?.Contains(package.Name) is not false);
+        if (chosen is [])
+        {
+            return Refuse("None of these packages still has the version that the update installed.");
+        }
+
+        string[] forbidden = [.. installed.Where(package => package.MayHaveMigrated && !order.Force).Select(package => package.Name)];
+        if (Array.Find(chosen, package => forbidden.Contains(package.Name)) is { } risky)
+        {
+            return Refuse($"{risky.Name} is not from a stable release, and may have migrated its data. Use force to revert anyway.");
+        }
+
+        string[] services = [];
+        if (now.StillFailing is [_, ..] failing)
+        {
+            var lateTools = new RepairTools(job, order.Update, protection.Before ?? [], journal, checker, runs);
+            services = RevertPlan.ListServicesToStart(chosen, await lateTools.FindServices(failing));
+        }
+
+        var result = await tools.Revert("revert", chosen, services, forbidden);
+        var names = installed.Select(package => package.Name).ToHashSet();
+        var reverted = (result.Packages ?? []).Where(package => package.State is PackageState.Reverted && names.Contains(package.Name));
+        var evidence = new Evidence { Repair = new([], [.. reverted.Select(package => package.ToReverted(isHeld: true))]) };
+        if (result.Error is { } error)
+        {
+            return new(JobCode.RevertFailed, error, evidence);
+        }
+
+        if (HasHealthChecks && (await tools.Check("check-revert", isLast: true)).Failed is [_, ..] broken)
+        {
+            var message = $"The packages were reverted, but these health checks have failed since: {CheckText.Summarize(broken)}.";
+            return new(JobCode.RevertFailed, message, evidence with { Before = now.Before, Failed = broken });
+        }
+
+        return new(null, null, evidence);
+    }
+
+    // Without a code, the job has succeeded and the message is a warning.
+    private sealed record Ending(string? Code, string? Message, Evidence? Evidence);
+}

@@ -1,0 +1,97 @@
+using System.ComponentModel;
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Operations;
+using NannyOrleans.Api.Patches;
+using NannyOrleans.Contracts.Operations;
+using NannyOrleans.Contracts.Protections;
+using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Grains.Campaigns;
+using NannyOrleans.Grains.FeatureLevels;
+using NannyOrleans.Grains.Fleet;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Protections;
+
+/// <summary>The repairs that a machine has, and reverting an update by hand.</summary>
+internal static class RevertEndpoints
+{
+    private const string Named = "The guest, host or machine, by its id or any short form of it.";
+
+    public static void MapReverts(this IEndpointRouteBuilder routes)
+    {
+        var agent = routes.MapGroup("/api/agents/{id}").WithTags("Protection");
+        agent.MapGet("/repairs", Get).Needs(Powers.View).WithName("GetRepairs")
+            .WithSummary("Get how a machine is repaired after a bad update, and which of its updates can be reverted now.");
+        agent.MapPost("/revert", Start).Needs(Powers.Operate).WithName("StartRevert")
+            .WithSummary("Revert packages of an update to their previous versions, and hold them. Data is left alone.");
+    }
+
+    internal static async Task<Results<Ok<RepairsView>, ProblemHttpResult>> Get(
+        [Description(Named)] string id, Requester who, IGrainFactory grains, TimeProvider clock)
+    {
+        var (target, problem) = await grains.Resolve(id, who);
+        if (target is null)
+        {
+            return problem!;
+        }
+
+        var machine = await grains.Inside(target);
+        var guest = target.Guest is null ? null : target;
+        if (target.Machine?.Vm is not null)
+        {
+            (guest, _) = await grains.ResolveGuest(id, who);
+        }
+
+        var all = await grains.GetGrain<IGroupsGrain>(0).All();
+        var policy = ProtectionScopes.Of(all.Protections, (guest ?? machine).Id, await grains.GroupsOf(all.Rules, machine));
+        var options = await grains.ListRevertOptions(machine, clock.GetUtcNow());
+        return TypedResults.Ok(new RepairsView(RepairSteps.List(machine, guest, policy), Array.ConvertAll(options, Describe)));
+    }
+
+    internal static async Task<Results<Accepted<OperationView>, ValidationProblem, ProblemHttpResult>> Start(
+        [Description(Named)] string id, JsonBody<RevertRequest> body, Requester who, IGrainFactory grains, PatchSettings settings,
+        OperationLog log, TimeProvider clock)
+    {
+        var request = body.Value;
+        if (request.Packages is { } names && (names.Count is 0 or > PackagePattern.MaxCount || !names.All(PackagePattern.IsName)))
+        {
+            var fix = $"Name 1 to {PackagePattern.MaxCount} packages without wildcards, or leave this out to revert the whole update.";
+            return Problems.Invalid(new Dictionary<string, string[]> { ["packages"] = [fix] });
+        }
+
+        var (target, problem) = await grains.Resolve(id, who);
+        if (target is null)
+        {
+            return problem!;
+        }
+
+        var now = clock.GetUtcNow();
+        var machine = await grains.Inside(target);
+        var option = RevertOption.Choose(await grains.ListRevertOptions(machine, now), request.Update?.Trim(), request.Packages);
+        if ((option.Refusal ?? await grains.RefusedByOlderRelease("A revert")) is { } refusal)
+        {
+            return refusal.ToResult()!;
+        }
+
+        if (machine.IsHost && await grains.GetGrain<IClusterPatchOrchestrator>(machine.Cluster.Value).Get() is { IsOver: false })
+        {
+            const string Running = "A rolling update of this cluster is running. Let it end or cancel it, then revert.";
+            return new Refusal("campaign-running", Running).ToResult()!;
+        }
+
+        var packages = request.Packages ?? [.. option.Value!.Packages.Select(package => package.Name)];
+        var order = new RevertOrder(option.Value!.Update.Id) { Packages = packages, Force = request.Force is true };
+        var entry = await grains.PrepareRevert(settings, PatchStart.NewId(now), machine, option.Value, order, who.Name, now);
+        return await RollbackEndpoints.Queue(entry, log);
+    }
+
+    private static RevertibleUpdateView Describe(RevertOption option) => new(
+        option.Update.Id.Value, option.Update.CompletedAt ?? option.Update.CreatedAt, option.Until,
+        [.. option.Packages.Select(package => new RevertiblePackageView(package.Name, package.To, package.From!))]);
+}

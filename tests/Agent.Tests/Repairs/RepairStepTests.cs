@@ -1,0 +1,100 @@
+using NannyOrleans.Agent.Tests.Protections;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.Tests.Repairs;
+
+/// <summary>A repair within an update's job, and the guard before its rollback. Dovecot fails for as long as libmail is updated.</summary>
+public sealed class RepairStepTests
+{
+    private const string Script = """
+        describe() {
+            [ -e $root/reverted-$1 ] && state=reverted || state=updated
+            printf '{"name":"%s","old":"1","new":"2","state":"%s","changed_data":0,"%s":["dovecot.service"]}' $1 $state $2
+        }
+        case ${NANNY_STAGE:-}:${NANNY_VERSIONS:-} in
+          :) echo 13 >$root/release; step install $NANNY_SAVE_DAYS ;;
+          :*) rm $root/reverted-dovecot; step reinstall $NANNY_VERSIONS ;;
+          revert:*) : >$root/reverted-$NANNY_REVERT; [ $NANNY_REVERT != libmail ] || echo 12 >$root/release; step revert-$NANNY_REVERT ;;
+        esac
+        echo "{\"packages\":[{\"name\":\"libmail\",\"to\":\"2\"}],\"changes\":[$(describe dovecot run_by),$(describe libmail mapped_by)]}"
+        """;
+
+    private const string Steps = "snapshot, install 3, repair dovecot, revert-dovecot, revert-libmail, reinstall dovecot=2, repair dovecot";
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData("repair", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("revert-dovecot", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("revert-libmail")]
+    [InlineData("reinstall", Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task Each_step_happens_once_wherever_the_agent_is_killed(string? killedAt)
+    {
+        await using var host = await StartHost();
+        var job = CreateJob(host, revert: true);
+        if (killedAt is not null)
+        {
+            using var kill = new CancellationTokenSource();
+            host.Files.Write($"hold-{killedAt}", "");
+            var first = host.Run(job, stopping: kill.Token);
+            await host.Reaches(killedAt);
+            await kill.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+            File.Delete(host.Files.Host.At($"/hold-{killedAt}"));
+        }
+
+        var report = await host.Run(job);
+
+        Assert.Equal((JobCode.Reverted, Steps), (report.Code, ListEffects(host)));
+        Assert.Equal([new RevertedPackage("libmail", "2", "1", IsHeld: true)], report.Evidence!.Repair!.Reverted);
+    }
+
+    [Theory]
+    [InlineData("", RollbackRule.WithoutData, null)]
+    [InlineData("written\t/var/mail/owner\n", RollbackRule.WithoutData, "would discard the data written since")]
+    [InlineData("unknown\tnot all of its files could be searched\n", RollbackRule.WithoutData, "might discard data")]
+    [InlineData("memory\tredis-server\n", RollbackRule.WithoutData, "redis-server keeps recent writes in memory")]
+    [InlineData("written\t/var/mail/owner\n", RollbackRule.WithData, null)]
+    public async Task A_guest_is_only_rolled_back_if_nothing_was_written_or_its_owner_accepts_the_loss(
+        string found, RollbackRule rule, string? reason)
+    {
+        await using var host = await StartHost();
+        host.Files.Write("written", found);
+
+        var report = await host.Run(CreateJob(host, revert: false, rule));
+
+        Assert.Equal(reason is null ? JobCode.RolledBack : JobCode.ProbeFailed, report.Code);
+        Assert.Equal(reason is null, host.Trace.Contains("rollback", StringComparison.Ordinal));
+        Assert.Contains(reason ?? "Update undone", report.Detail);
+    }
+
+    [Fact]
+    public async Task A_write_just_before_the_rollback_prevents_it_and_the_services_resume()
+    {
+        await using var host = await StartHost();
+        host.Files.Write("written-when-paused", "written\t/var/mail/owner\n");
+
+        var report = await host.Run(CreateJob(host, revert: false));
+
+        Assert.Equal((JobCode.ProbeFailed, "snapshot, install, resume"), (report.Code, ListEffects(host)));
+        Assert.Contains("/var/mail/owner", report.Detail);
+    }
+
+    private static async Task<UpgradeHost> StartHost()
+    {
+        var host = await UpgradeHost.Start();
+        host.Files.Write("download", "");
+        host.Files.Write("units-13", UpgradeHost.Unit("dovecot", "failed", run: "new"));
+        return host;
+    }
+
+    private static PatchGuest CreateJob(UpgradeHost host, bool revert, RollbackRule rule = RollbackRule.WithoutData)
+    {
+        var job = host.JobOf("apt", Script);
+        var policy = job.Protection!.Policy with { Revert = revert, Rollback = rule };
+        var protection = job.Protection with { Policy = policy };
+        return job with { Source = null, HasStages = false, SaveDays = revert ? 3 : null, Protection = protection };
+    }
+
+    private static string ListEffects(UpgradeHost host) => host.Trace.Replace("probes, ", "").Replace(", probes", "");
+}
