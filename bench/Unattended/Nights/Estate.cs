@@ -68,7 +68,10 @@ internal sealed class Estate(string folder, string logs) : IAsyncDisposable
     {
         var listing = await Command.Try(Lab.BuildCommand(guest, Scripts.BuildCommand("list-updates.sh")));
         var names = listing.Output.Split('\n').Select(line => line.Split(' ')).ToLookup(words => words[0], words => words[^1]);
-        return new([.. names["installed"]], [.. names["seen"]], Lab.CountTasks(guest, "vzrollback"), names.Contains("rebooted"));
+        return new([.. names["installed"]], [.. names["seen"]], Lab.CountTasks(guest, "vzrollback"), names.Contains("rebooted"))
+        {
+            Installations = [.. names["seen"]],
+        };
     }
 
     public async Task SaveJournals()
@@ -143,5 +146,10 @@ internal sealed class Estate(string folder, string logs) : IAsyncDisposable
 /// <param name="HasRebooted">True if it has booted again during the night.</param>
 internal sealed record GuestState(HashSet<string> Installed, HashSet<string> Seen, int Rollbacks, bool HasRebooted)
 {
+    /// <summary>The name of each of the night's updates, once for each time that it was installed.</summary>
+    public IReadOnlyList<string> Installations { get; init; } = [];
+
+    public int CountInstallations(Update update) => Installations.Count(name => name == update.Package);
+
     public bool HasUndone(Update update) => !Installed.Contains(update.Package) && (Rollbacks > 0 || Seen.Contains(update.Package));
 }

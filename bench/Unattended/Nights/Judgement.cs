@@ -31,6 +31,10 @@ internal sealed class Judgement
 
         HasLeftServiceDown = down.Count > 0;
         JudgeUpdates();
+        if (plan.Fault is { } fault)
+        {
+            JudgeRepair(fault, morning, isDown: down.Any(client => client.Guest == fault.Guests[0]));
+        }
     }
 
     /// <summary>The explanation of the score. Each line with MISSED counts in a figure.</summary>
@@ -53,6 +57,28 @@ internal sealed class Judgement
     public bool HasLeftServiceDown { get; }
 
     public bool IsFaultFree => plan.Fault is null;
+
+    /// <summary>True when the product has noticed a bad update that has not migrated data, by reporting or by undoing it.</summary>
+    public bool HasDetectedFault { get; private set; }
+
+    /// <summary>The longest outage of the faulty guest's clients, if the product has repaired that update without a person.</summary>
+    public double? RepairSeconds { get; private set; }
+
+    private void JudgeRepair(Update fault, Morning morning, bool isDown)
+    {
+        var guest = fault.Guests[0];
+        var isUndone = guests[guest].HasUndone(fault);
+        var isReported = isDown && morning.FindReport(guest) is not null && guests[guest].Seen.Contains(fault.Package);
+        HasDetectedFault = fault.Breakage is not Breakage.MigratesThenFails && (isUndone || isReported);
+        if (HasDetectedFault && !isDown)
+        {
+            RepairSeconds = Outages.Where(outage => outage.Client.Guest == guest).Select(outage => outage.Seconds).DefaultIfEmpty().Max();
+        }
+        else if (HasDetectedFault)
+        {
+            Lines.Add($"MISSED repair: {fault} was detected, and {guest} was left down");
+        }
+    }
 
     private void JudgeBrokenGuest(Guest guest, string symptoms, Morning morning)
     {

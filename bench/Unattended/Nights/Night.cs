@@ -43,7 +43,8 @@ internal sealed class Night(NightPlan plan, string folder, string? keptLogs, Can
                 judgement = await Judge(product, estate, clients);
             }
 
-            return new(plan, diary, judgement, await clients.ReadBack(), clock.Elapsed);
+            var next = judgement.RepairSeconds is null ? null : await UpdateAgain(product, estate);
+            return new(plan, diary, judgement, await clients.ReadBack(), clock.Elapsed) { Next = next };
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -94,6 +95,14 @@ internal sealed class Night(NightPlan plan, string folder, string? keptLogs, Can
         }
 
         return new(plan, clients.ReadTimeline(began), guests, morning);
+    }
+
+    private async Task<NextUpdate> UpdateAgain(Product product, Estate estate)
+    {
+        var guest = plan.Fault!.Guests[0];
+        var before = await estate.Inspect(guest);
+        await product.Update(guest, plan.Fault.Service == Service.Shop ? "compose" : "packages");
+        return NextUpdate.Judge(plan, before, await estate.Inspect(guest));
     }
 
     private async Task SaveLogs(Product product, Estate estate)

@@ -8,6 +8,9 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 /// <param name="Duration">How long it took, including the setup.</param>
 internal sealed record NightResult(NightPlan Plan, List<string> Diary, Judgement? Judgement, List<Store> Stores, TimeSpan Duration)
 {
+    /// <summary>The update that followed a repair; null when nothing was repaired.</summary>
+    public NextUpdate? Next { get; init; }
+
     public string Describe() => string.Join("\n  ", ListLines().Prepend($"night {Plan.Seed} ({Duration.TotalSeconds:F0} s)"));
 
     private IEnumerable<string> ListLines()
@@ -24,7 +27,7 @@ internal sealed record NightResult(NightPlan Plan, List<string> Diary, Judgement
             yield return "rsync runs without being enabled";
         }
 
-        foreach (var line in Diary.Concat(Judgement?.Lines ?? []))
+        foreach (var line in Diary.Concat(Judgement?.Lines ?? []).Concat(Next?.Describe() ?? []))
         {
             yield return line;
         }

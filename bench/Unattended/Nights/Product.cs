@@ -44,7 +44,15 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
         return Text(run, "run", "text");
     }
 
-    /// <summary>Waits until no task is open and no update is waiting for its second health check.</summary>
+    /// <summary>Installs all updates of one guest that the product will install, and waits for the end of that task.</summary>
+    public async Task Update(Guest guest, string source)
+    {
+        var id = Text(await api.Post("/api/patches", new { agent_id = ids[guest], mode = "apply", source }), "operation_id");
+        await Wait.Until($"the next update of {guest}", async () =>
+            Text(await api.Get($"/api/patches/{id}"), "status") is not ("pending" or "running"), cancellationToken);
+    }
+
+    /// <summary>Waits until no task is open, and no update is waiting for its second health check or for a repair.</summary>
     public Task WaitUntilIdle()
     {
         // One task often leads to the next, so a single quiet moment is not enough.
@@ -80,6 +88,14 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
             var id = Text(task, "operation_id");
             await File.WriteAllTextAsync($"{logs}/task-{Text(task, "name")}-{id}.json", await api.GetText($"/api/operations/{id}"));
         }
+
+        // Repairs are in no list of tasks.
+        var jobs = Directory.GetFiles($"{estate.Lab.NodeRoot}/var/lib/nannyagent/jobs", "job.json", SearchOption.AllDirectories);
+        foreach (var job in jobs.Where(job => File.ReadAllText(job).Contains("is_automatic", StringComparison.Ordinal)))
+        {
+            var id = Path.GetFileName(Path.GetDirectoryName(job));
+            await File.WriteAllTextAsync($"{logs}/repair-{id}.json", await api.GetText($"/api/operations/{id}"));
+        }
     }
 
     public async ValueTask DisposeAsync()
@@ -100,7 +116,8 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
         foreach (var id in ids.Values)
         {
             var aftercare = await api.Get($"/api/agents/{id}/aftercare");
-            if (Text(aftercare, "state") is "watched")
+            var isRepairing = aftercare.TryGetProperty("is_repairing", out _) && !HasOutlastedPatience(aftercare);
+            if (Text(aftercare, "state") is "watched" || isRepairing)
             {
                 var remaining = Contenders.Pace.Time(Text(aftercare, "next_look_at")) - DateTimeOffset.UtcNow;
                 await Task.Delay(TimeSpan.FromSeconds(Math.Clamp(remaining.TotalSeconds, 0, 30)), cancellationToken);
@@ -110,6 +127,10 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
 
         return await api.List("/api/patches?status=pending,running") is [];
     }
+
+    // A repair that waits for a broken provider would wait all night.
+    private static bool HasOutlastedPatience(JsonElement aftercare) =>
+        DateTimeOffset.UtcNow - Contenders.Pace.Time(Text(aftercare, "since")) > TimeSpan.FromMinutes(5);
 
     private async Task<bool> HasCheckedAllGuests()
     {

@@ -58,6 +58,24 @@ internal static class Series
         });
     }
 
+    private static void PrintRepairs(List<NightResult> results)
+    {
+        var detected = results.Where(result => result.Judgement is { HasDetectedFault: true }).ToList();
+        var seconds = detected.Select(result => result.Judgement!.RepairSeconds).OfType<double>().Order().ToList();
+        var withBindMount = detected.Where(result => result.Plan.Fault!.Guests[0] == Guest.Files).ToList();
+        var repairedThere = withBindMount.Count(result => result.Judgement!.RepairSeconds is not null);
+        Console.WriteLine($"{seconds.Count} of {detected.Count} detected bad updates that migrated no data were repaired without a person, "
+            + $"{repairedThere} of {withBindMount.Count} on the guest with the bind mount.");
+
+        Figures.AtLeast("bad-updates-repaired", detected.Count is 0 ? 0 : 100.0 * seconds.Count / detected.Count, "%", 90);
+        Figures.AtMost("bad-versions-installed-twice", results.Count(result => result.Next is { HasFaultAgain: true }), "guests", 0);
+
+        // These two have no target.
+        var median = seconds is [] ? 0 : (seconds[(seconds.Count - 1) / 2] + seconds[seconds.Count / 2]) / 2;
+        Figures.AtLeast("median-outage-until-repair", median, "s", 0);
+        Figures.AtLeast("innocent-security-fixes-held", results.Sum(result => result.Next?.HeldFixes.Count ?? 0), "updates", 0);
+    }
+
     private static void PrintFigures(List<NightResult> results, int planned)
     {
         var nights = results.Select(result => result.Judgement).OfType<Judgement>().ToList();
@@ -73,6 +91,8 @@ internal static class Series
         Figures.AtMost("good-updates-rolled-back", nights.Sum(night => night.GoodUpdatesRolledBack), "guests", 0);
         Figures.AtMost("fault-free-nights-left-down", nights.Count(night => night.IsFaultFree && night.HasLeftServiceDown), "nights", 0);
         Figures.AtMost("acknowledged-writes-lost", stores.Sum(store => store.Lost ?? 0), "writes", 0);
+
+        PrintRepairs(results);
 
         // Without these three, a product that installs nothing or never finishes would meet the targets above.
         Figures.AtLeast("lasting-outages", judged, "outages", nights.Count(night => !night.IsFaultFree) / 2);
