@@ -38,7 +38,8 @@ public sealed class FirstRunTests
         var gitea = new StagedGuest("gitea") { Sources = ["application"] };
         var vm = new StagedGuest("db") { Differs = guest => guest with { Type = GuestType.Qemu, OsType = "l26", QemuAgent = true } };
         await fleet.AddCluster("home", new StagedHost("pve1", new("caddy"), gitea, onDir, vm));
-        await Expect(list).ToContainTextAsync("2 guests get a snapshot, and a bad update is undone. 1 guest gets only a backup");
+        await Expect(list).ToContainTextAsync(
+            "2 guests get a snapshot, which is rolled back after a bad update if that loses no data. 1 guest gets only a backup");
         await Expect(list).ToContainTextAsync("1 VM, 1 helper script. Update these too?");
         await Expect(list).ToContainTextAsync("nannyagent set update_commands true");
         await DashboardPageTests.Inspect(tab, "checklist-question", Look.Light, Look.Phone);

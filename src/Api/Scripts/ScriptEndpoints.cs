@@ -69,6 +69,7 @@ internal static class ScriptEndpoints
         }
 
         var hash = Convert.ToHexStringLower(SHA256.HashData(found.Content));
+        var maxBytes = found.Script.Signer is ScriptSigner.Catalogue ? ScriptText.MaxCatalogueBytes : ScriptText.MaxBytes;
         Check[] checks =
         [
             hash == found.Script.Sha256
@@ -77,7 +78,7 @@ internal static class ScriptEndpoints
             keys.IsGood(found.Script)
                 ? new("signature", CheckResult.Ok, $"The signature is that of the {(found.Script.Signer is ScriptSigner.Catalogue ? "catalogue" : "custom")} key.", null)
                 : new("signature", CheckResult.Problem, "The signature was not made with the server's current key.", "Agents refuse it. Delete it and add it again."),
-            ScriptText.Problem(found.Content) is { } wrong
+            ScriptText.Problem(found.Content, maxBytes) is { } wrong
                 ? new("text", CheckResult.Problem, wrong, null)
                 : new("text", CheckResult.Ok, "It is text of an accepted size, and its first command prints the start marker.", null),
             await ShellSyntax.Check(found.Content, cancellationToken),

@@ -6,18 +6,21 @@ namespace NannyOrleans.Domain.Scripts;
 /// <summary>What a script's text must be, whatever it does.</summary>
 public static partial class ScriptText
 {
-    /// <summary>The longest script, in bytes.</summary>
+    /// <summary>The longest custom script, in bytes.</summary>
     public const int MaxBytes = 256 * 1024;
+
+    /// <summary>The longest script of the catalogue, which is the most that a released agent downloads.</summary>
+    public const int MaxCatalogueBytes = 1024 * 1024;
 
     /// <summary>What a script prints to standard error before anything else: without it a run counts as never started.</summary>
     public const string Marker = "nanny-patch: started";
 
     /// <summary>What is wrong with it; null when nothing is.</summary>
-    public static string? Problem(ReadOnlySpan<byte> content)
+    public static string? Problem(ReadOnlySpan<byte> content, int maxBytes = MaxBytes)
     {
-        if (content.Length is 0 or > MaxBytes)
+        if (content.IsEmpty || content.Length > maxBytes)
         {
-            return $"It must have 1 to {MaxBytes} bytes.";
+            return $"It must have 1 to {maxBytes} bytes.";
         }
 
         string text;

@@ -143,6 +143,8 @@ public sealed class AccessTests(SharedServer shared)
         ["DELETE /api/guest-settings/{scope}"] = "administer everywhere",
         ["GET /api/agents/{id}/restore-points"] = "view",
         ["POST /api/agents/{id}/restore-points/remove"] = "operate",
+        ["GET /api/agents/{id}/repairs"] = "view",
+        ["POST /api/agents/{id}/revert"] = "operate",
         ["GET /api/rollbacks"] = "view",
         ["POST /api/rollbacks"] = "operate",
         ["GET /api/agents/{id}/aftercare"] = "view",

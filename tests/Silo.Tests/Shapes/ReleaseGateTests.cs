@@ -80,7 +80,7 @@ public sealed class ReleaseGateTests(SharedSilo shared, SharedPostgres postgres)
             Assert.False(await silo.Grains.AreAllSilosUpgraded());
 
             await Tell(older, Join(generation: 3));
-            await Tell(older, "UPDATE OrleansMembership SET FeatureLevel = 2 WHERE Generation = 3");
+            await Tell(older, $"UPDATE OrleansMembership SET FeatureLevel = {FeatureLevel.Own} WHERE Generation = 3");
             Assert.True(await silo.Grains.AreAllSilosUpgraded());
         }
 
