@@ -45,6 +45,8 @@ internal static class Greeting
             {
                 "MQTT" => await ConnectMqtt(stream, limit.Token),
                 "SMB" => await NegotiateSmb(stream, limit.Token),
+                "Redis" => await Ask("PING", stream, limit.Token, "+PONG", "-NOAUTH", "-DENIED", "-NOPERM", "-BUSY"),
+                "memcached" => await Ask("version", stream, limit.Token, "VERSION", "CLIENT_ERROR"),
                 _ => await ReadBanner(server.Name, stream, limit.Token) ? Welcome : null,
             };
         }
@@ -94,6 +96,15 @@ internal static class Greeting
         }
 
         return true;
+    }
+
+    // A server that asks for a login, or is busy with a client's script, is alive.
+    private static async Task<string?> Ask(string command, Stream stream, CancellationToken limit, params string[] answers)
+    {
+        await stream.WriteAsync(Encoding.ASCII.GetBytes($"{command}\r\n"), limit);
+        var buffer = new byte[1024];
+        var reply = Encoding.ASCII.GetString(buffer, 0, await stream.ReadAsync(buffer, limit));
+        return answers.Any(answer => reply.StartsWith(answer, StringComparison.Ordinal)) ? Welcome : null;
     }
 
     // MQTT 3.1.1 with a clean session. The client ID is random, because a broker disconnects another client that has the same one.

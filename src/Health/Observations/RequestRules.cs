@@ -77,6 +77,8 @@ public static class RequestRules
             445 => ("SMB", ["smbd"]),
             873 => ("rsync", ["rsync"]),
             1883 or 8883 => ("MQTT", ["mosquitto"]),
+            6379 => ("Redis", ["redis", "valkey", "keydb"]),
+            11211 => ("memcached", ["memcached"]),
             _ => ("", []),
         };
         return listener.Protocol is "tcp" && IsOneOf(known.Programs, listener) ? known.Protocol : null;

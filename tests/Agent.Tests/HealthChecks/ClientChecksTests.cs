@@ -264,6 +264,9 @@ public sealed class ClientChecksTests
     [InlineData("IMAP", "* OK Dovecot ready.\r\n", "a LOGOUT\r\n", null)]
     [InlineData("SSH", "SSH-2.0-OpenSSH\r\n", "", null)]
     [InlineData("FTP", "421 Service not available\r\n", "", "no answer")]
+    [InlineData("Redis", "-NOAUTH Authentication required.\r\n", "PING\r\n", null)]
+    [InlineData("Redis", "", "PING\r\n", "no answer")]
+    [InlineData("memcached", "VERSION 1.6.38\r\n", "version\r\n", null)]
     [InlineData("MQTT", " \u0002\0\0", "\u0010 \0\u0004MQTT", null)]
     [InlineData("MQTT", " \u0002\0\u0005", "\u0010 \0\u0004MQTT", "it refuses clients with code 5")]
     public async Task A_known_server_must_still_greet_and_gets_no_login(string protocol, string greeting, string heard, string? failure)
