@@ -5,7 +5,7 @@
 # What the system and its package managers maintain, and what services recreate when they start. Of a container engine's directory, only
 # the volumes are data, because replacing a container discards everything else.
 not_data='/proc /sys /dev /run /tmp /var/tmp /var/log /var/cache /var/backups /var/lock /var/run /var/crash /var/adm
-/var/lib/nanny-* /var/lib/nannyagent /var/lib/dpkg /var/lib/apt /var/lib/ucf /var/lib/rpm /var/lib/dnf /var/lib/zypp /var/lib/pacman
+/var/lib/nanny-* /var/lib/nannyagent* /var/lib/dpkg /var/lib/apt /var/lib/ucf /var/lib/rpm /var/lib/dnf /var/lib/zypp /var/lib/pacman
 /var/lib/PackageKit /var/lib/alternatives /var/lib/command-not-found /var/lib/update-notifier /var/lib/ubuntu-advantage
 /var/lib/systemd /var/lib/private/systemd /var/lib/dhcp/dhclient* /var/lib/dhcpcd /var/lib/NetworkManager /var/lib/chrony
 /var/lib/logrotate /var/lib/sudo

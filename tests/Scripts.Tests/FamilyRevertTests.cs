@@ -9,7 +9,7 @@ public sealed class FamilyRevertTests(FamilyLab lab)
         cd /tmp; printf '%s\n' 'Name: lab-tls' 'Version: 3.0.5' 'Release: 1' 'Summary: s' 'License: none' 'BuildArch: noarch' \
             %description d %files >s
         rpmbuild --quiet -bb --define '_rpmdir /srv/repo' s && rpm -U /srv/repo/noarch/lab-tls-3.0.5-1.noarch.rpm \
-            && createrepo_c -q /srv/repo
+            && rm -r /srv/repo/repodata && createrepo_c -q /srv/repo
         """;
 
     private const string FillCache = """

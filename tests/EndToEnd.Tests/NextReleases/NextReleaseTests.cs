@@ -10,7 +10,7 @@ public sealed partial class NextReleaseTests(Debian12Lab shared) : IClassFixture
     private const string Hook = """
         cat >/etc/lab-web.hook <<'END'
         perl -MIO::Socket::INET -e 'IO::Socket::INET->new(PeerAddr => "10.99.255.254:80", Timeout => 0.2)'
-        : >/reached
+        mkdir -p /reached
         while [ -e /hold ]; do sleep 0.1; done
         END
         """;

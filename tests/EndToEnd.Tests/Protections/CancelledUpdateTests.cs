@@ -41,7 +41,7 @@ public sealed class CancelledUpdateTests(ProtectionLab lab)
         var vmid = await lab.Guest(breaks: ":");
 
         // apt runs the machine's own hooks before it asks whether it may begin.
-        const string Hook = """DPkg::Pre-Invoke { ": >/reached; while [ -e /hold ]; do sleep 0.1; done"; };""";
+        const string Hook = """DPkg::Pre-Invoke { "mkdir -p /reached; while [ -e /hold ]; do sleep 0.1; done"; };""";
         await lab.Lab.Inside(vmid, "sh", "-c", $"echo '{Hook}' >/etc/apt/apt.conf.d/hold");
         var id = await StartAndHold(vmid);
         Assert.Equal([$"nanny-{id}"], lab.Snapshots(vmid));

@@ -57,6 +57,7 @@ public sealed class OtherSourceTests(ProtectionLab lab) : IClassFixture<Protecti
     private async Task<int> GuestWithApp(string offered)
     {
         var vmid = await lab.Guest(breaks: null);
+        await lab.Put($"{vmid}", """{"rollback":"with-data"}""");
         await lab.Lab.Inside(vmid, "sh", "-ec", "echo 1 >/app-installed; echo $1 >/app-offered", "sh", offered);
         await lab.Lab.Inside(vmid, "sh", "-ec", "echo >/usr/bin/nanny-test-shop; chmod +x /usr/bin/nanny-test-shop");
         await lab.Server.Until(() => lab.Server.Get($"/api/agents/{vmid}"), row => $"{row["status"]}" is "running", "the guest to run");

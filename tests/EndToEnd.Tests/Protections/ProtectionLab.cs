@@ -79,11 +79,11 @@ public sealed class ProtectionLab : IAsyncLifetime
         until [ -s /run/web.pid ]; do sleep 0.05; done
         """;
 
-    // Publishes version $1 of lab-web, whose postinst ends with $2.
+    // Publishes version $1 of lab-web, whose postinst ends with $2. Its mark is a directory, because a file would count as data.
     private const string Package = """
         mkdir -p /tmp/p/DEBIAN /tmp/p/usr/share/lab-web /srv/bad; cd /srv/bad; : >/tmp/p/usr/share/lab-web/broken
         printf 'Package: lab-web\nVersion: %s\nArchitecture: all\nMaintainer: x\nDescription: x\n' "$1" >/tmp/p/DEBIAN/control
-        printf '#!/bin/sh\n: >/reached; while [ -e /hold ]; do sleep 0.1; done\n%s\n' "$2" >/tmp/p/DEBIAN/postinst
+        printf '#!/bin/sh\nmkdir -p /reached; while [ -e /hold ]; do sleep 0.1; done\n%s\n' "$2" >/tmp/p/DEBIAN/postinst
         chmod -R 755 /tmp/p; dpkg-deb -Zgzip --build /tmp/p web.deb >/dev/null
         { cat /tmp/p/DEBIAN/control; printf 'Filename: ./web.deb\nSize: %s\nSHA256: %.64s\n' $(stat -c %s web.deb) "$(sha256sum web.deb)"
         } >Packages

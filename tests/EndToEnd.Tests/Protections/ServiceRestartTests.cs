@@ -121,6 +121,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
             systemctl restart nginx
             update libtls 'cp -L /usr/lib/*/libm.so.6 /opt/new; mv /opt/new /opt/lib/libssl.so.3'
             """);
+        await lab.Put($"{vmid}", """{"rollback":"with-data"}"""); // no package owns that library
 
         var update = await lab.Ends(Update(vmid), "rolled-back");
 
