@@ -28,7 +28,7 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
         entry.Finish(outcome, code is null ? null : message, warning: code is null ? message : null, code: code, evidence: evidence);
     }
 
-    private static Ending Refuse(string reason) => new(JobCode.RevertFailed, $"Nothing was reverted. {reason}", null);
+    private static Ending Refuse(string reason) => new(JobCode.NotRevertible, $"Nothing was reverted. {reason}", null);
 
     private static string DescribeOutage(IReadOnlyList<ProbeResult> failing) => $"Health checks fail: {CheckText.Summarize(failing)}.";
 
@@ -147,7 +147,7 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
         var survey = await tools.Survey("survey");
         if ((order.Force ? survey.Error : survey.FindObstacle()) is { } obstacle)
         {
-            return Refuse(survey.Error is null ? $"{obstacle} Use force to revert anyway." : obstacle);
+            return Refuse(survey.Error is null ? $"{obstacle} Use --force to revert anyway." : obstacle);
         }
 
         var installed = survey.Packages!.Where(package => package.IsInstalled).ToArray();
@@ -160,7 +160,7 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
         string[] forbidden = [.. installed.Where(package => package.MayHaveMigrated && !order.Force).Select(package => package.Name)];
         if (Array.Find(chosen, package => forbidden.Contains(package.Name)) is { } risky)
         {
-            return Refuse($"{risky.Name} is not from a stable release, and may have migrated its data. Use force to revert anyway.");
+            return Refuse($"{risky.Name} is more than a stable fix, and may have migrated its data. Use --force to revert anyway.");
         }
 
         string[] services = [];

@@ -43,7 +43,7 @@ internal static class RepairSteps
     {
         if (obstacle is not null)
         {
-            return new("revert", None, $"Packages can't be reverted, because {obstacle}.");
+            return new("revert", None, $"New updates can't be reverted, because {obstacle}.");
         }
 
         var days = Wording.Count(Reverts.CountDays(machine, policy), "day");

@@ -32,7 +32,7 @@ internal static class ProtectionCommands
         fields.Text("--rollback", "Which guests are rolled back automatically: without-data, with-data or never.",
             "RULE", nameof(Protection.Rollback));
         fields.Flag("--revert", "Save the installed versions before an update, and revert a bad one.", true, nameof(Protection.Revert));
-        fields.Flag("--no-revert", "Do neither, even if a wider scope does.", false, nameof(Protection.Revert));
+        fields.Flag("--no-revert", "Don't save or revert packages, even if a wider scope does.", false, nameof(Protection.Revert));
         fields.Number("--rollback-minutes", "Roll back automatically only if the snapshot is at most this old.",
             "N", nameof(Protection.RollbackMinutes));
         fields.Number("--keep-days", "Days until a snapshot is removed.", "N", nameof(Protection.KeepDays));

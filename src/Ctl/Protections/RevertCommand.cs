@@ -85,6 +85,22 @@ internal static class RevertCommand
     private static string Describe(RevertiblePackageView package) =>
         $"  {package.Name} {package.Installed} -> {(package.Previous is "" ? "its previous version" : package.Previous)}";
 
+    private static string ExplainNoMatch(RepairsView repairs, string update, string[] packages)
+    {
+        var updates = repairs.Updates.Where(one => one.Update.EndsWith(update, StringComparison.OrdinalIgnoreCase)).ToArray();
+        if (updates is [])
+        {
+            return update is "" ? "No update has saved versions." : $"--update: {Safe.Line(update)} is not an update with saved versions.";
+        }
+
+        if (packages.Except(updates.SelectMany(one => one.Packages).Select(package => package.Name)).FirstOrDefault() is { } missing)
+        {
+            return $"No previous version of {Safe.Line(missing)} is saved: it is new, was not updated, or has been reverted already.";
+        }
+
+        return "These packages belong to different updates, so revert them one at a time.";
+    }
+
     private static async Task<string> Revert(Invocation call, string name, string path, RepairsView repairs, string[] packages)
     {
         var wanted = call.Parsed.GetValue(Update) ?? string.Empty;
@@ -92,7 +108,7 @@ internal static class RevertCommand
             && !packages.Except(one.Packages.Select(package => package.Name)).Any());
         if (update is null)
         {
-            throw new CtlFailure($"{name} has no saved versions for that. To see what it has: nannyctl revert {name} --list");
+            throw new CtlFailure($"{ExplainNoMatch(repairs, wanted, packages)} To see what can be reverted: nannyctl revert {name} --list");
         }
 
         var chosen = update.Packages.Where(package => packages is [] || packages.Contains(package.Name)).ToArray();

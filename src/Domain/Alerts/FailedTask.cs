@@ -54,8 +54,9 @@ public sealed record FailedTask(
             return null;
         }
 
-        // So is one that an automatic repair could not help.
-        if (ended is { Work: WorkKind.Revert, Origin: OperationOrigin.Automatic } && failure.Code is not JobCode.Reverted)
+        // So is one that an automatic repair could not help. A revert that was refused has changed nothing.
+        var isFailedRepair = ended.Origin is OperationOrigin.Automatic && failure.Code is not JobCode.Reverted;
+        if (ended.Work is WorkKind.Revert && (isFailedRepair || failure.Code is JobCode.NotRevertible))
         {
             return null;
         }

@@ -307,9 +307,9 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             Note = "No data was lost. The task's `evidence.repair` lists the packages.",
         },
         ["revert-failed"] = new("could not be repaired by a revert",
-            "Fix the cause that the message names, or open the machine's page to roll it back.", FailureHelp.CheckAgain),
-        ["not-revertible"] = new("has no saved versions to revert to",
-            "Roll the machine back to a snapshot or backup, or install the previous version by hand.", FailureHelp.CheckAgain)
+            "Fix the cause by hand. A guest with a snapshot or backup can also be rolled back on its page.", FailureHelp.CheckAgain),
+        ["not-revertible"] = new("could not be reverted",
+            "You can also install the previous version by hand, or roll a guest back to a snapshot or backup.", FailureHelp.CheckAgain)
         {
             Note = "Versions are only saved while `revert` is on in its protection, and expire with the restore point.",
         },

@@ -12,7 +12,7 @@ namespace NannyOrleans.Domain.Protections;
 public static class Reverts
 {
     /// <summary>The refusal of a revert for which the machine has saved nothing.</summary>
-    public const string NotRevertible = "not-revertible";
+    public const string NotRevertible = JobCode.NotRevertible;
 
     // A bad host update may only show at the next reboot, and a host has no restore point whose date could apply.
     private const int DaysOnHosts = 14;

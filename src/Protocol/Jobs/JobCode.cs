@@ -120,6 +120,9 @@ public static class JobCode
     /// <summary>A revert could not be done, or a repair did not help.</summary>
     public const string RevertFailed = "revert-failed";
 
+    /// <summary>A revert was refused before it had changed anything.</summary>
+    public const string NotRevertible = "not-revertible";
+
     /// <summary>The update of one project made the guest worse, and was undone. Other projects keep their updates.</summary>
     public const string ProjectRolledBack = "project-rolled-back";
 
