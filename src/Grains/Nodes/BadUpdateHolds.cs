@@ -4,7 +4,6 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Settings;
-using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Settings;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Health.Comparisons;

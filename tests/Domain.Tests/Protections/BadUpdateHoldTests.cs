@@ -1,5 +1,4 @@
 using NannyOrleans.Domain.Alerts;
-using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Groups;
