@@ -2,6 +2,7 @@ using System.Text.Json;
 using Microsoft.Playwright;
 using NannyOrleans.Browsing;
 using NannyOrleans.Dashboard.Tests.Pictures;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 using static Microsoft.Playwright.Assertions;
@@ -99,7 +100,8 @@ public sealed class HoldPageTests
     {
         await using var staged = await StagedServer.Start();
         var (tab, page) = (staged.Tab, staged.Tab.Page);
-        await Stage(staged);
+        var shop = new StagedGuest("shop") { Updates = Updates };
+        await staged.Fleet.AddCluster("home", new StagedHost("pve1", shop) { MoreCapabilities = [Capability.Reverts] });
         await staged.Fleet.Send("PUT", "/api/protections/default", """{"method":"snapshot","revert":true}""");
         await staged.Fleet.Send("POST", "/api/patches", """{"agent_id":"shop","mode":"apply"}""");
         var update = await staged.Fleet["pve1"].NextPatch();

@@ -112,7 +112,8 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
             AgentVersion = typeof(Inventory).Assembly.GetName().Version!.ToString(3),
             Capabilities = host.WatchOnly
                 ? [Capability.WatchOnly]
-                : [Capability.Protection, Capability.ServiceRestarts, Capability.Applications, Capability.PointRemoval],
+                : [Capability.Protection, Capability.ServiceRestarts, Capability.Applications, Capability.PointRemoval,
+                    .. host.MoreCapabilities],
         });
 
         // It says that it reports seldom, so that it is not taken for silent while a long test looks at pages.

@@ -29,6 +29,9 @@ internal sealed record StagedHost(string Name, params StagedGuest[] Guests)
     /// <summary>Whether its agent only watches.</summary>
     public bool WatchOnly { get; init; }
 
+    /// <summary>What its agent can do beyond the usual.</summary>
+    public string[] MoreCapabilities { get; init; } = [];
+
     /// <summary>What its check finds.</summary>
     public StagedUpdate[] Updates { get; init; } = [];
 }
