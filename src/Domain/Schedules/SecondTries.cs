@@ -100,7 +100,7 @@ public static class SecondTries
         var text = string.Empty;
         if (tries.Count(HasInstalled) is > 0 and var installed)
         {
-            text += $"; {installed} rolled back, then got the updates that are not held";
+            text += $"; {installed} rolled back, then got updates without the suspects";
         }
 
         if (tries.Count(target => target.Outcome is UpdateOutcome.RolledBack) is > 0 and var undone)
