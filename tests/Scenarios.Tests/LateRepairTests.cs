@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using NannyOrleans.Domain.Protections;
-using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Protocol.Inventories;
@@ -52,7 +51,7 @@ public sealed class LateRepairTests : IAsyncLifetime
         var repair = Assert.Single(jobs.Skip(1).DistinctBy(job => job.Id));
         Assert.Equal(new RevertOrder(jobs.First().Id) { IsAutomatic = true }, repair.Revert);
         await fleet.Until(
-            () => fleet.OpenAlerts("patch-failed"), open => open.Count() is 1 && open.Single().Code is JobCode.Reverted, "one alert");
+            () => fleet.OpenAlerts("patch-failed"), open => open.Length is 1 && open.Single().Code is JobCode.Reverted, "one alert");
     }
 
     private async Task<string> ListHeld() =>

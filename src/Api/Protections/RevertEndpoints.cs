@@ -11,7 +11,6 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.FeatureLevels;
-using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Jobs;
