@@ -76,8 +76,9 @@ find_image_obstacle() {
     done <"$work/mounted"
 }
 
-# True for a directory that is on a network or FUSE file system, or has one below it.
+# True for a directory that is on a network or FUSE file system, or has one below it. Also true when the mounts can't be read.
 is_on_share() {
+    grep -q . "${NANNY_PROC:-/proc}/self/mounts" 2>/dev/null || return 0
     directory=$(timeout 10 readlink -f "$1" || echo "$1") awk '
         BEGIN { directory = ENVIRON["directory"] "/"; sub(/^\/\/$/, "/", directory) }
         $2 != "/" && $2 !~ /^\/(proc|sys|run)\// && $3 ~ /^(nfs4?$|cifs|smb|fuse$|fuse[.]|ceph|glusterfs|9p|virtiofs|autofs)/ {

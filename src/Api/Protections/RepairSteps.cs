@@ -33,7 +33,7 @@ internal static class RepairSteps
 
         if (policy.Revert is not true || machine.Node.Means is not { Reverts: true })
         {
-            return new("restart", Manual, "A failed service is only restarted if the update was told to restart services.");
+            return new("restart", Manual, "A failed service is only restarted by an update that restarts services.");
         }
 
         return new("restart", Automatic, "A failed service is restarted once, unless it is one that is never restarted.");
