@@ -145,7 +145,7 @@ build_tests() {
     if has EndToEnd && [[ $size == long ]]; then systems+=(services debian12-services template); fi
     if has Scripts; then systems+=(bookworm); fi
     if has Scripts && [[ $size == long ]]; then systems+=(dnf5 awks); fi
-    if needs_thin_pool; then systems+=(thin-pool zfs guest-agent); fi
+    if needs_thin_pool; then systems+=(thin-pool zfs guest-agent boot-loaders); fi
     if [[ ${#systems[@]} -gt 0 ]]; then
         find_lab
         {
@@ -180,7 +180,7 @@ install_test_packages() {
     if has Domain; then packages+=(distro-info-data systemd); fi # they judge the table of releases, and calendar events
     if has Silo; then packages+=(xz-utils); fi # packs files of advisories
     if needs_receivers; then packages+=(mmdebstrap); fi
-    if needs_thin_pool; then packages+=(qemu-system-x86); fi
+    if needs_thin_pool; then packages+=(qemu-system-x86 qemu-utils ovmf); fi
     if has Api Chaos Dashboard Deploy EndToEnd Lab Silo; then
         # prometheus for promtool, a mail server, a clock that is set, and Compose for its opinion of compose.yaml.
         packages+=(clang zlib1g-dev curl iproute2 jq python3-aiosmtpd libfaketime docker-compose)

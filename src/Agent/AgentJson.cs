@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Connection;
+using NannyOrleans.Agent.Drains;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Session;
 using NannyOrleans.Health.Comparisons;
@@ -22,4 +23,5 @@ namespace NannyOrleans.Agent;
 [JsonSerializable(typeof(ServerContact))]
 [JsonSerializable(typeof(TrackedBackup))]
 [JsonSerializable(typeof(FailedServices))]
+[JsonSerializable(typeof(DrainRecord))]
 internal sealed partial class AgentJson : JsonSerializerContext;

@@ -261,6 +261,11 @@ find_pinned_kernel() {
     for pin in /etc/kernel/next-boot-pin /etc/kernel/proxmox-boot-pin; do
         [ -n "$next" ] || [ ! -r "$pin" ] || read -r next _ <"$pin"
     done
+    # After a fallback, boot-once.sh keeps a pin of its own. That only counts until there is a newer kernel than the one that failed.
+    if [ ! -e /etc/kernel/next-boot-pin ] && [ "$(stat -c %y /etc/nannyagent/boot-once/pin 2>&1)" = "$(stat -c %y "$pin" 2>&1)" ]; then
+        failed_image=/boot/vmlinuz-$(head -n 1 /etc/nannyagent/boot-once/failed 2>&1)
+        [ "$(set +f; printf '%s\n' /boot/vmlinuz-* | sort -V | tail -n 1)" = "$failed_image" ] || next=
+    fi
 }
 
 # The pinned one, else the first one of GRUB's menu, if that is what GRUB starts by itself. Without GRUB the newest one in /boot

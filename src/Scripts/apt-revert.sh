@@ -9,6 +9,7 @@
 
 package_suffix=.deb
 is_stable_update='function is_stable_update(old, new, origin) {
+    if (origin ~ /(^|, )Proxmox/) return origin !~ /Ceph|Backup|Mail/ # Proxmox VE keeps its formats within a release
     return origin ~ /(^|, )(Debian|Debian-Security|Ubuntu|UbuntuESM(Apps)?):/ &&
         origin !~ /testing|unstable|experimental|backports|proposed/
 }'

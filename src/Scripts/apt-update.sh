@@ -18,6 +18,9 @@ main() {
     is_proxmox=$host
     [ ! -e "$work/of-proxmox" ] || is_proxmox=1
     [ -z "$is_proxmox" ] || widen_kernels
+    [ -z "$is_proxmox" ] || hold_kernel_series
+    only_kernels=
+    if [ -n "$host" ] && [ -z "$autoremove" ] && [ -n "${NANNY_REMOVE_OLD_KERNELS:-}" ]; then autoremove=1 only_kernels=1; fi
     preferences=
     replacing=
     for list in ring unnamed blocked; do : >"$work/$list"; done
@@ -60,7 +63,7 @@ main() {
     if [ "$mode" = apply ] && [ -n "$autoremove" ] && [ "$status" -eq 0 ]; then
         find_autoremovals autoremove
         keep_to_approved_removals
-        [ ! -s "$work/autoremovals" ] || with_lock wait planned_apt_get -y autoremove || { status=$? && explain apt-failed; }
+        [ ! -s "$work/autoremovals" ] || remove_unused || { status=$? && explain apt-failed; }
     fi
     if [ "$mode" = apply ] && [ "$status" -eq 0 ] && [ -n "$refused_removals" ]; then
         status=100 cause=would-remove because=$refused_removals
@@ -103,6 +106,13 @@ widen_kernels() {
     grep -q '^\(pve\|proxmox\)-\(default-\)\{0,1\}kernel' "$work/patterns" || return 0
     printf '%s\n' 'pve-kernel-*' 'proxmox-kernel-*' proxmox-default-kernel >>"$work/patterns"
     warn 'Holding or skipping one kernel does so for all kernels of Proxmox VE, with their metapackages.'
+}
+
+# A new series comes with proxmox-default-kernel, while each series has a metapackage of its own for its fixes.
+hold_kernel_series() {
+    grep -qx kernel-series "$work/patterns" || return 0
+    { sed 's/^kernel-series$/proxmox-default-kernel/' "$work/patterns" && echo proxmox-default-headers; } >"$work/both" 2>"$errors" \
+        && mv "$work/both" "$work/patterns" || fail_to_write 'the exclusions'
 }
 
 # Offline, a changelog is only in a package that was downloaded already. Its entries count down to the installed version.
@@ -273,7 +283,35 @@ find_autoremovals() {
         : >"$work/autoremovals"
         autoremove=
     fi
+    [ -z "$only_kernels" ] || keep_to_old_kernels
     spares_held "$(among "$work/excluded" "$work/autoremovals")" || : >"$work/autoremovals"
+}
+
+# Only the running kernel is known to boot, so it stays together with all newer ones, and with the next older one that apt protects.
+keep_to_old_kernels() {
+    running=$(uname -r)
+    sed -nE 's/^(proxmox|pve)-(kernel|headers)-([0-9].*)-pve(-signed)?$/& \3/p' "$work/autoremovals" | while read -r name version; do
+        if dpkg --compare-versions "$version" lt "${running%-pve}"; then echo "$name"; fi
+    done | beyond "$work/excluded" - >"$work/both" 2>"$errors" && mv "$work/both" "$work/autoremovals" || fail_to_write 'the plan'
+    [ -s "$work/autoremovals" ] || return 0
+
+    # The last kernel of an old series has a metapackage that would go with it.
+    # shellcheck disable=SC2046 # names of packages
+    logged ask planned_apt_get -s remove $(cat "$work/autoremovals") || fail_because apt-failed
+    sed -n 's/^Remv \([^ ]*\).*/\1/p' "$work/log" >"$work/autoremovals"
+    if grep -qvE '^(proxmox|pve)-(kernel|headers)-[0-9]' "$work/autoremovals" || grep -q '^Inst ' "$work/log"; then
+        warn 'No old kernel was removed, because apt would change other packages too.'
+        : >"$work/autoremovals"
+    fi
+}
+
+remove_unused() {
+    if [ -z "$only_kernels" ]; then
+        with_lock wait planned_apt_get -y autoremove
+    else
+        # shellcheck disable=SC2046 # names of packages
+        with_lock wait planned_apt_get -y remove $(cat "$work/autoremovals")
+    fi
 }
 
 # In braces, so that this line does nothing either unless all of it has arrived: "main" alone would apply.

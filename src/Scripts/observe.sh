@@ -24,6 +24,21 @@ observe_machine() {
     echo end
 }
 
+# A Proxmox VE node also shows the ports, processes and firewall rules of its guests, so only its units count. The agent adds the rest.
+observe_node() {
+    exec </dev/null 2>/dev/null
+    export LC_ALL=C
+    echo guest
+    run_owners_checks "$@"
+    observe_system_units | awk -F '\t' '$2 !~ /^(pve-container(-debug)?|lxc)@/'
+    echo end
+}
+
+# list_existing PATH...: the agent's own unit hides the devices from it.
+list_existing() {
+    for path; do [ ! -e "$path" ] || printf '%s\n' "$path"; done
+}
+
 begin_observation() {
     exec </dev/null 2>/dev/null
     export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin LC_ALL=C
@@ -173,8 +188,7 @@ read_settings() {
 
 # ---- Units
 
-observe_units() {
-    [ -d /run/systemd/system ] || return 0
+observe_system_units() {
     request_ages=
     for request in /run/systemd/ask-password/ask.*; do
         [ -f "$request" ] || continue
@@ -185,6 +199,11 @@ observe_units() {
     fields=$fields,NRestarts,InvocationID,MainPID,RemainAfterExit,Accept,Transient,LoadState,Job,WantedBy,RequiredBy,BoundBy,UpheldBy
     fields=$fields,InactiveExitTimestampMonotonic,InactiveEnterTimestampMonotonic,ActiveExitTimestampMonotonic
     { timeout 60 systemctl show --all -p "$fields" '*.socket' '*.timer' '*.service' || printf '\nId=unread\n'; } | print_units ''
+}
+
+observe_units() {
+    [ -d /run/systemd/system ] || return 0
+    observe_system_units
 
     # The enabled units of a user with lingering start at boot, like those of the system.
     for linger in /var/lib/systemd/linger/*; do

@@ -25,6 +25,8 @@ internal sealed class Server : IAsyncDisposable
 
     private (string, string)[] Settings { get; init; } = [];
 
+    public bool IsRunning { get; private set; } = true;
+
     public string Url => Client.BaseAddress!.ToString().TrimEnd('/');
 
     /// <summary>All it has said so far.</summary>
@@ -52,6 +54,21 @@ internal sealed class Server : IAsyncDisposable
         }
 
         process = await ServerProcess.Start(data, Password, Url, more: Settings);
+    }
+
+    /// <summary>Kills it, or starts it again, unless it already is that way.</summary>
+    public async Task SetRunning(bool isRunning)
+    {
+        if (IsRunning && !isRunning)
+        {
+            await process.DisposeAsync();
+        }
+        else if (!IsRunning && isRunning)
+        {
+            process = await ServerProcess.Start(data, Password, Url, more: Settings);
+        }
+
+        IsRunning = isRunning;
     }
 
     public async Task<JsonNode> Get(string path) => (await Client.GetFromJsonAsync<JsonNode>(path))!;
@@ -133,7 +150,7 @@ internal sealed class Server : IAsyncDisposable
     public ValueTask DisposeAsync()
     {
         Client.Dispose();
-        return process.DisposeAsync();
+        return IsRunning ? process.DisposeAsync() : ValueTask.CompletedTask;
     }
 
     private static async Task<string> Started(Task<(int Status, JsonNode Body)> patch)

@@ -48,7 +48,7 @@ public sealed class RestartedGuestTests : IAsyncLifetime
 
         var ended = await fleet.Until(Orchestrator().Get, campaign => campaign.Status is not CampaignStatus.Running, "the end");
         Assert.Equal(CampaignStatus.Completed, ended.Status);
-        Assert.Matches(@"^Worse after the restart: \d+ web\.$", ended.Nodes[0].Note);
+        Assert.Matches(@"^Health checks have failed in \d+ web\.$", ended.Nodes[0].Note);
         await AssertOnlyWebIsWorse();
 
         failing = [];
@@ -67,6 +67,28 @@ public sealed class RestartedGuestTests : IAsyncLifetime
         await AssertOnlyWebIsWorse();
         var ended = await fleet.Grains.GetGrain<IOperationGrain>(restart.Job.Id.Value).Get();
         Assert.Matches(@"stay stopped after the restart: \d+ db\.", ended!.Warning);
+    }
+
+    [Fact]
+    public async Task A_fallback_to_the_previous_kernel_holds_the_failed_one_and_raises_an_alert()
+    {
+        const string Detail = "fell back to kernel 6.17.4-1-pve, which stays pinned, because 7.0.14-1-pve has failed";
+        var report = new JobReport(fleet.NewId(), JobOutcome.Failed, Detail)
+        {
+            StartedAt = fleet.Now,
+            CompletedAt = fleet.Now,
+            Code = JobCode.WrongKernel,
+            Evidence = new() { FailedKernel = "7.0.14-1-pve" },
+        };
+        failing = [];
+        fleet.Agents[0].Instead = job => job is RebootHost ? Task.FromResult(report) : null;
+
+        var node = OperationTarget.Of(await fleet.Machine("pve1")).Value!;
+        await fleet.Grains.Queue(node.Reboot(report.Id, null, 900, 0, "admin", fleet.Now));
+
+        var holds = await fleet.Until(fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All, all => all.Count > 0, "the hold");
+        Assert.Equal(("proxmox-kernel-7.0", true), (holds.Single().PackageNames.Single(), holds.Single().IsClusterWide));
+        Assert.Contains(Detail, Assert.Single(await fleet.OpenAlerts("task-failed")).Text, StringComparison.Ordinal);
     }
 
     private async Task AssertOnlyWebIsWorse()

@@ -157,7 +157,12 @@ internal sealed class DebianMachine : IAsyncDisposable
 
     /// <summary>The same of another script.</summary>
     public Command StartScript(string script, params string[] arguments) =>
-        Enter(script, ["NANNY_LOCK_TIMEOUT=" + LockTimeout, "setsid", "sh", "-c", "echo $$ >/run/patch.pid; exec sh -s -- \"$@\"", "sh", .. arguments]);
+        Enter(script, [
+            $"NANNY_LOCK_TIMEOUT={LockTimeout}", .. Variables,
+            "setsid", "sh", "-c", "echo $$ >/run/patch.pid; exec sh -s -- \"$@\"", "sh", .. arguments]);
+
+    /// <summary>More of the script's environment, as <c>NAME=VALUE</c>.</summary>
+    public IReadOnlyList<string> Variables { get; set; } = [];
 
     /// <summary>How many seconds the script waits for a lock.</summary>
     public int LockTimeout { get; set; } = 120;

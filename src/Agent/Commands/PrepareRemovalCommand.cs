@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Text.Json;
+using NannyOrleans.Agent.Drains;
 using NannyOrleans.Agent.Guests;
+using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Rehearsals;
 using NannyOrleans.Agent.Session;
 using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Agent.Updates;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Commands;
@@ -62,6 +65,11 @@ internal static class PrepareRemovalCommand
 
         try
         {
+            if (await new BootTrial(terminal.Host, TimeProvider.System).Remove() is { } ofBootLoader)
+            {
+                terminal.Output.WriteLine(PlainText.Of(ofBootLoader, 1000));
+            }
+
             if (await terminal.WhyMachine(null, stopping) is null)
             {
                 var identity = await terminal.Identity(isMachine: false, stopping);
@@ -72,6 +80,7 @@ internal static class PrepareRemovalCommand
                 await orphans.NameBackups();
                 await NameCopies(terminal, node);
                 NameRebalancePauses(terminal, node);
+                NameDrain(terminal, node);
             }
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
@@ -121,6 +130,32 @@ internal static class PrepareRemovalCommand
         }
     }
 
+    private static void NameDrain(Terminal terminal, PveNode node)
+    {
+        var drain = new DrainJournal(node.Host).Read();
+        if (drain.IsEmpty())
+        {
+            return;
+        }
+
+        terminal.Output.WriteLine("A rolling update has drained this node. To undo that:");
+        if (drain.Maintenance)
+        {
+            terminal.Output.WriteLine($"  ha-manager crm-command node-maintenance disable {node.Name}");
+        }
+
+        foreach (var guest in drain.Guests)
+        {
+            terminal.Output.WriteLine(
+                guest.ThroughHa ? $"  ha-manager set {guest.Vmid} --state started" : $"  pvenode startall --force 1 --vms {guest.Vmid}");
+        }
+
+        foreach (var osd in drain.NoOut)
+        {
+            terminal.Output.WriteLine(osd is DrainSeen.WholeCluster ? "  ceph osd unset noout" : $"  ceph osd unset-group noout {osd}");
+        }
+    }
+
     // Without quorum, the other hosts would leave the mail about a dead server to this one.
     private static async Task LeaveMailBoard(Terminal terminal, MailBoard board, CancellationToken stopping)
     {
@@ -145,7 +180,7 @@ internal static class PrepareRemovalCommand
             RollBackGuest => "A rollback",
             PatchGuest { Rehearse: true } => "A rehearsal",
             ProtectionJob or PatchJob { Protection: not null } => "A protected update",
-            RebootGuest or PowerGuest => "A start, stop or restart",
+            RebootGuest or PowerGuest or RebootHost { Plan: not null } => "A start, stop or restart",
             MigrateGuest => "A migration",
             PatchJob when entry.WasStopped => "An update",
             _ => null,

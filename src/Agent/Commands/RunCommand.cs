@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using NannyOrleans.Agent.Configuration;
 using NannyOrleans.Agent.Connection;
 using NannyOrleans.Agent.Diagnoses;
+using NannyOrleans.Agent.Drains;
 using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Hosts;
 using NannyOrleans.Agent.Inventories;
@@ -145,6 +146,12 @@ internal static partial class RunCommand
         };
         var vms = new PatchVmHandler(host, patches, clock, loggers.CreateLogger<PatchVmHandler>());
         var pve = node is { } name ? new PveNode(host, name, terminal.Reads, clock, stopping) : null;
+        using var drains = pve is null || config.WatchOnly ? null : new DrainKeeper(pve, journal, loggers.CreateLogger<DrainKeeper>());
+        var reboots = new RebootHostHandler(host, node is not null, clock, loggers.CreateLogger<RebootHostHandler>())
+        {
+            Probe = config.ContainerProbe,
+            BootsOnce = config.BootOnce,
+        };
         using var protections = new ProtectionHandler(host, pve, patches, vms, clock)
         {
             RunsCommands = config.CustomScripts,
@@ -152,10 +159,7 @@ internal static partial class RunCommand
             {
                 Probe = config.ContainerProbe,
             },
-            HostReboots = new RebootHostHandler(host, node is not null, clock, loggers.CreateLogger<RebootHostHandler>())
-            {
-                Probe = config.ContainerProbe,
-            },
+            HostReboots = drains is null ? reboots : new PlannedReboot(pve!, drains, reboots),
         };
         using var rehearsals = pve is null ? null : new RehearsalHandler(pve, patches, vms, protections.Room)
         {
@@ -167,7 +171,7 @@ internal static partial class RunCommand
         var rebalancing = pve is null || config.WatchOnly ? null : new RebalancePauses(pve, loggers.CreateLogger<RebalancePauses>());
         var jobs = new JobRuntime(journal, patches, clock, loggers.CreateLogger<JobRuntime>())
         {
-            AroundJob = (job, run) => rebalancing?.Around(job, run) ?? run(),
+            AroundJob = (job, run) => rebalancing?.Around(job, () => drains!.Around(job, run)) ?? run(),
             WatchesOnly = config.WatchOnly,
             Memory = new RollbackMemory(host),
             Vms = vms,
@@ -180,6 +184,7 @@ internal static partial class RunCommand
             HostCommands = new HostCommandHandler(host, node, terminal.Reads, clock, loggers.CreateLogger<HostCommandHandler>())
             {
                 Probe = config.ContainerProbe,
+                RecordChange = (job, command) => drains?.Record(job, command) ?? Task.CompletedTask,
             },
 
             Places = (vmid, cancellationToken) => terminal.Reads.Read("/etc/pve/.vmlist", () => GuestPlacement.NodeOf(host, vmid), cancellationToken),
@@ -221,6 +226,7 @@ internal static partial class RunCommand
             swept is null ? Task.CompletedTask : new CopySweep(swept, journal, jobs, logger).Run(config.GuestDiscoveryInterval),
             watch.Run(stopping), session.Run(stopping), Prune(journal, clock, logger, stopping),
             new ClockWatch(clock, logger).Run(stopping),
+            drains?.Run() ?? Task.CompletedTask,
             rebalancing?.Run(jobs, config.GuestDiscoveryInterval) ?? Task.CompletedTask,
             swept is null ? Task.CompletedTask : new SnapshotSweep(swept, jobs, logger).Run(config.GuestDiscoveryInterval));
         await jobs.Stopped();

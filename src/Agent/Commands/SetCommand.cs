@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using NannyOrleans.Agent.Configuration;
+using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Readers;
 
@@ -12,25 +13,31 @@ internal static class SetCommand
     /// <summary>Makes the command.</summary>
     public static Command Create(Func<ParseResult, Terminal> terminalOf, Option<string> config)
     {
-        var key = new Argument<string>("KEY") { Description = "watch_only or update_commands." };
+        var key = new Argument<string>("KEY") { Description = "watch_only, update_commands or boot_once." };
         var value = new Argument<string>("VALUE") { Description = "true or false." };
         const string What = "Set what this host allows, in its configuration file. It counts after: systemctl restart nannyagent";
         var command = new Command("set", What) { key, value, config };
-        command.SetAction(parsed => Run(terminalOf(parsed), parsed.GetValue(key)!, parsed.GetValue(value)!, parsed.GetValue(config)!));
+        command.SetAction(
+            (parsed, _) => Run(terminalOf(parsed), parsed.GetValue(key)!, parsed.GetValue(value)!, parsed.GetValue(config)!));
         return command;
     }
 
-    private static int Run(Terminal terminal, string typedKey, string typedValue, string configPath)
+    private static async Task<int> Run(Terminal terminal, string typedKey, string typedValue, string configPath)
     {
-        string[] keys = ["watch_only", "update_commands"];
+        string[] keys = ["watch_only", "update_commands", "boot_once"];
         if (Array.Find(keys, known => TypedValue.IsName(typedKey, known)) is not { } key)
         {
-            return terminal.Fail(AgentCommands.WrongUse, $"KEY: '{PlainText.Of(typedKey, 80)}' is neither watch_only nor update_commands");
+            return terminal.Fail(AgentCommands.WrongUse, $"KEY: '{PlainText.Of(typedKey, 80)}' is none of {string.Join(", ", keys)}");
         }
 
         if (TypedValue.StrictBoolean(typedValue, out var isOn) is { } wrong)
         {
             return terminal.Fail(AgentCommands.WrongUse, $"VALUE: {wrong}");
+        }
+
+        if (key is "boot_once" && isOn && await new BootTrial(terminal.Host, TimeProvider.System).FindObstacle() is { } unsupported)
+        {
+            return terminal.Fail(AgentCommands.Failed, $"boot_once stays off. {unsupported}");
         }
 
         var line = $"{key}: {(isOn ? "true" : "false")}";

@@ -36,6 +36,12 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
     /// </setting>
     public bool UpdateCommands { get; init; }
 
+    /// <setting name="boot_once" default="`false`">
+    /// Whether this node boots a new kernel only once at first, and falls back to the running one if that fails. This changes the boot
+    /// loader's configuration for the duration of the reboot. <c>nannyagent set</c> checks the boot loader, and writes it for you.
+    /// </setting>
+    public bool BootOnce { get; init; }
+
     /// <setting name="watch_only" default="`false`">
     /// Whether this host only reports and checks, and refuses all that changes a machine. It can't be left blank. <c>nannyagent set</c>
     /// writes it for you.
@@ -78,7 +84,7 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
         IReadOnlyList<Uri> apiUrls = [];
         bool? proxmoxMode = null, customScripts = null;
         bool? mailWithoutServer = null;
-        bool? updateCommands = null;
+        bool? updateCommands = null, bootOnce = null;
         var watchOnly = false;
         var probe = ContainerProbe.LxcAttach;
         TimeSpan discovery = TimeSpan.FromSeconds(300), metrics = TimeSpan.FromSeconds(30);
@@ -95,6 +101,7 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
                 "metrics_interval" => TypedValue.Time(value, 5, 3600, ref metrics),
                 "mail_without_server" => TypedValue.Boolean(value, out mailWithoutServer),
                 "update_commands" => TypedValue.Boolean(value, out updateCommands),
+                "boot_once" => TypedValue.Boolean(value, out bootOnce),
                 "container_probe" => Probe(value, out probe),
                 _ => TypedValue.Boolean(value, out customScripts),
             };
@@ -119,6 +126,7 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
             ContainerProbe = probe,
             CustomScripts = customScripts ?? false,
             UpdateCommands = updateCommands ?? false,
+            BootOnce = bootOnce ?? false,
             WatchOnly = watchOnly,
             MailWithoutServer = mailWithoutServer,
         };
@@ -242,7 +250,7 @@ internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode
     private static readonly string[] Keys =
     [
         "api_url", "proxmox_mode", "guest_discovery_interval", "metrics_interval", "container_probe", "custom_scripts",
-        "mail_without_server", "update_commands", "watch_only",
+        "mail_without_server", "update_commands", "watch_only", "boot_once",
     ];
 }
 

@@ -1,5 +1,6 @@
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Guests;
 
@@ -7,11 +8,6 @@ namespace NannyOrleans.Agent.Guests;
 internal sealed class GuestLock(PveGuest guest)
 {
     private readonly PveNode node = guest.Node;
-
-    /// <summary>True when a command has failed at another's lock, and so has changed nothing.</summary>
-    public static bool IsRefusal(string problem) => problem.Contains(" is locked (", StringComparison.Ordinal)
-        || problem.Contains("can't lock file", StringComparison.Ordinal)
-        || problem.Contains("Failed to obtain guest migration lock", StringComparison.Ordinal);
 
     /// <summary>The lock that is worth waiting for; null when there is none. That of a rollback stays until somebody removes it.</summary>
     public async Task<string?> Holder()
@@ -50,7 +46,7 @@ internal sealed class GuestLock(PveGuest guest)
                 await work();
                 return;
             }
-            catch (StepException failure) when (IsRefusal(failure.Message) && node.Clock.GetUtcNow() < until)
+            catch (StepException failure) when (JobCode.IsLockRefusal(failure.Message) && node.Clock.GetUtcNow() < until)
             {
                 await Pause();
             }

@@ -19,13 +19,20 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
     /// <summary>What else happens to the guests of this host; null when providers don't matter.</summary>
     public GuestActivity? Activity { get; init; }
 
+    /// <summary>The node when the agent's own machine is checked and is one; otherwise null.</summary>
+    public PveNode? OwnNode { get; init; }
+
     public Host Host => host;
 
     public PveGuest? Guest => guest;
 
     public TimeProvider Clock => clock;
 
-    public MachineObserver Observer => field ??= new(host, guest, order, clock, stopping) { HasNetwork = HasNetwork };
+    public MachineObserver Observer => field ??= new(host, guest, order, clock, stopping)
+    {
+        HasNetwork = HasNetwork,
+        OfNode = OwnNode is null ? null : new(OwnNode),
+    };
 
     public ProviderWatch Providers => field ??= new(guest, order, Activity);
 

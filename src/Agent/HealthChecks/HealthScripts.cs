@@ -19,6 +19,12 @@ internal static class HealthScripts
         return Build(["observe.sh"], call, "probes", commands);
     }
 
+    /// <summary>Observes the units of a Proxmox VE node, and runs the owner's commands.</summary>
+    public static string[] ObserveNode(IEnumerable<string> commands) => Build(["observe.sh"], "observe_node", "probes", commands);
+
+    /// <summary>Prints those of the files that exist.</summary>
+    public static string[] ListExisting(IEnumerable<string> paths) => Build(["observe.sh"], "list_existing", "devices", paths);
+
     /// <summary>Lists the facts that decide about an unattended reboot.</summary>
     public static string[] ObserveReboot(bool isContainer)
     {
@@ -35,7 +41,8 @@ internal static class HealthScripts
 
     /// <summary>Prints the same rows, and restarts nothing.</summary>
     public static string[] ListRepairableServices(ServiceRestart order, IEnumerable<string> services) => Build(
-        [.. ServiceRules, "repair-services.sh"], "is_dry_run=1\nrepair_services", "repairable", [string.Join(',', order.Never), .. services]);
+        [.. ServiceRules, "repair-services.sh"], "is_dry_run=1\nrepair_services", "repairable",
+        [string.Join(',', order.Never), .. services]);
 
     /// <summary>Prints the machine's Unix time.</summary>
     public static string[] ReadClock() => Build([], "date +%s; :", "clock", []);

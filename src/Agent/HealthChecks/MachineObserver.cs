@@ -19,6 +19,9 @@ internal sealed class MachineObserver(Host host, PveGuest? guest, ProtectionOrde
     /// <summary>False for the copy of a rehearsal.</summary>
     public bool HasNetwork { get; init; } = true;
 
+    /// <summary>The checks of a Proxmox VE node; null when another kind of machine is observed.</summary>
+    public NodeChecks? OfNode { get; init; }
+
     /// <summary>How long somebody's backup has kept the VM frozen while it was being observed.</summary>
     public TimeSpan FrozenTime => channel?.Frozen ?? TimeSpan.Zero;
 
@@ -28,9 +31,15 @@ internal sealed class MachineObserver(Host host, PveGuest? guest, ProtectionOrde
     {
         try
         {
-            return await ObserveOrThrow(before);
+            var observed = await ObserveOrThrow(before);
+            if (OfNode is null)
+            {
+                return observed;
+            }
+
+            return observed with { Results = [.. observed.Results.UnionBy(await OfNode.Run(before), result => result.Id)] };
         }
-        catch (StepException failure)
+        catch (Exception failure) when (failure is StepException || (failure is IOException && OfNode is not null))
         {
             return MachineObservation.CreateSilent(CheckText.ReadFailure(PlainText.Of(failure.Message, 600)));
         }
@@ -132,7 +141,8 @@ internal sealed class MachineObserver(Host host, PveGuest? guest, ProtectionOrde
     private async Task<MachineObservation> ObserveInside(bool isFirst)
     {
         Probe[] commands = [.. configured.Where(probe => probe.Command is not null)];
-        var script = HealthScripts.Observe(commands.Select(probe => probe.Command!), isFirst, HasNetwork);
+        var lines = commands.Select(probe => probe.Command!);
+        var script = OfNode is null ? HealthScripts.Observe(lines, isFirst, HasNetwork) : HealthScripts.ObserveNode(lines);
         return ObservationReader.Read(await ReadFacts(script, seconds: 180 + (11 * commands.Length)), commands);
     }
 }

@@ -1,4 +1,5 @@
 using NannyOrleans.Agent.Configuration;
+using NannyOrleans.Agent.Drains;
 using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Inventories;
 using NannyOrleans.Agent.Linux;
@@ -60,13 +61,14 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
         (machine, described) = await WithOldCode(machine, described, cancellationToken);
         var storages = Storages.Read(files, node, texts, problems);
         var dueBackup = await backupJobs.DueDuringRestart([.. (guests ?? []).Select(guest => guest.Vmid)], cancellationToken);
+        var drain = ReadDrain(problems);
         var whole = new Inventory(
             clock.GetUtcNow(), agentVersion, Hostname(problems), version, host.BootId(), seen, described, Shortened(problems))
         {
             IntervalSeconds = (int)config.GuestDiscoveryInterval.TotalSeconds,
             Node = identity?.Node,
             ClusterId = identity?.Cluster,
-            Host = machine with { ProtectionNotes = notes.Alerts(), DueBackup = dueBackup },
+            Host = machine with { ProtectionNotes = notes.Alerts(), DueBackup = dueBackup, Drain = drain },
             Storages = storages,
         };
         return new(whole, places);
@@ -293,6 +295,19 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
                 file.Problem, problem, conf.Problems.Count > 0 ? $"its configuration cannot be understood: {string.Join(", ", conf.Problems)}" : null,
                 type is GuestType.Lxc ? Containers.Problem(vmid) : null),
         };
+    }
+
+    private DrainSeen? ReadDrain(List<string> problems)
+    {
+        try
+        {
+            return new DrainJournal(host).Read().ToReport();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            problems.Add(e.Message);
+            return null;
+        }
     }
 
     private string Hostname(List<string> problems)

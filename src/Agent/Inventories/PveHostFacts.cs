@@ -47,6 +47,8 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
             ZfsPools = ZfsPools.Read(host, texts, problems),
             KernelNewest = next,
             KernelPinnedOnce = kernels.IsPinnedOnce(),
+            KernelProblem = await new KernelReadiness(host).FindProblem(seen.KernelRunning, next, cancellationToken),
+            FailedKernel = new BootTrialFiles(host).ReadFailure()?.Release,
             RebootRequired = required,
             RebootReason = reason is null ? null : PlainText.Of(reason),
             PendingUpdates = updates,

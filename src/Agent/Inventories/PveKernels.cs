@@ -16,7 +16,10 @@ internal sealed class PveKernels(Host host)
     private (DateTime Changed, long Length)? known;
     private List<string> installed = [];
 
-    /// <summary>The pinned kernel, else the newest that is installed and has its image in <c>/boot</c>.</summary>
+    /// <summary>
+    /// The pinned kernel, else the newest that is installed and has its image in <c>/boot</c>. The pin of a trial boot only counts while
+    /// the newest kernel is the one that has failed.
+    /// </summary>
     /// <returns>Its release, and whether it is pinned; else null and why it cannot be told.</returns>
     public (string? Release, bool Pinned, string? Problem) Next(List<string> problems)
     {
@@ -25,16 +28,18 @@ internal sealed class PveKernels(Host host)
             return (null, false, problem);
         }
 
-        // A pin for the next boot only goes before a lasting one.
-        if ((texts.Value(NextBootPin, problems) ?? texts.Value("/etc/kernel/proxmox-boot-pin", problems)) is { } pin)
-        {
-            return IsBootable(pin) ? (pin, true, null) : (null, true, $"the kernel {pin} is pinned, but there is no /boot/vmlinuz-{pin}");
-        }
-
         string? newest = null;
         foreach (var release in installed)
         {
             newest = IsBootable(release) && (newest is null || DebianVersion.Order.Compare(release, newest) > 0) ? release : newest;
+        }
+
+        // A pin for the next boot only goes before a lasting one.
+        var trial = new BootTrialFiles(host);
+        var isOutdated = trial.OwnsPin() && trial.ReadFailure()?.Release != newest;
+        if ((texts.Value(NextBootPin, problems) ?? (isOutdated ? null : texts.Value(BootTrialFiles.Pin, problems))) is { } pin)
+        {
+            return IsBootable(pin) ? (pin, true, null) : (null, true, $"the kernel {pin} is pinned, but there is no /boot/vmlinuz-{pin}");
         }
 
         return newest is null ? (null, false, "dpkg knows no Proxmox VE kernel that is in /boot") : (newest, false, null);

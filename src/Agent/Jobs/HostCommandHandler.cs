@@ -20,6 +20,9 @@ internal sealed partial class HostCommandHandler(Host host, NodeName? node, Boun
     /// <summary>How containers are looked into.</summary>
     public ContainerProbe Probe { get; init; }
 
+    /// <summary>Records what a job is about to change with a command, so that it can be undone.</summary>
+    public Func<Job, IReadOnlyList<string>, Task> RecordChange { get; init; } = (_, _) => Task.CompletedTask;
+
     /// <inheritdoc/>
     public async Task Run(Job job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
     {
@@ -53,6 +56,8 @@ internal sealed partial class HostCommandHandler(Host host, NodeName? node, Boun
                 entry.Fail(look.Problem!);
                 return;
             }
+
+            await RecordChange(job, look.Command);
 
             // Durable before anything happens: after this line no second command is ever begun.
             started = entry.Start(host.BootId());

@@ -233,6 +233,11 @@ internal static class PatchChecks
             yield return string.Create(CultureInfo.InvariantCulture, $"NANNY_KEEP_UNTIL={until.ToUnixTimeSeconds()}");
         }
 
+        if (job is PatchHost { RemovesOldKernels: true, RevertStep: null })
+        {
+            yield return "NANNY_REMOVE_OLD_KERNELS=1";
+        }
+
         if (job.IsOffline)
         {
             yield return "NANNY_OFFLINE=1";

@@ -19,13 +19,24 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
     /// <summary>How containers are looked into.</summary>
     public ContainerProbe Probe { get; init; }
 
+    /// <summary>Whether a new kernel is booted only once at first.</summary>
+    public bool BootsOnce { get; init; }
+
+    private BootTrial Trial => new(host, clock) { IsOn = BootsOnce && isProxmox };
+
     /// <inheritdoc/>
     public async Task Run(RebootHost job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
     {
         var (started, resumed) = (entry.Started, true);
         if (started is null)
         {
-            if ((Refusal(job) ?? await BackupRefusal(job, stopping)) is { } refusal)
+            if (IsRepeat(job))
+            {
+                entry.Finish(JobOutcome.Succeeded, "it has already rebooted since this was requested");
+                return;
+            }
+
+            if (await FindObstacle(job, stopping) is { } refusal)
             {
                 entry.Fail(refusal);
                 return;
@@ -40,9 +51,16 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
             }
 
             // Durable before anything happens: after this line systemctl is never called again.
-            started = entry.Start(host.BootId(), FirstOfAll(), new BootKernel(host, isProxmox).Look().Next);
+            var kernels = new BootKernel(host, isProxmox).Look();
+            started = entry.Start(host.BootId(), FirstOfAll(), kernels.Next);
             resumed = false;
             progress.Running();
+            if (await Trial.Prepare(kernels).WaitAsync(stopping) is { } unprepared)
+            {
+                entry.Fail(RefuseWithoutFallback(unprepared));
+                return;
+            }
+
             Log.Restarting(logger, entry.Id);
 
             // Not ended with the agent, which the restart itself ends.
@@ -51,6 +69,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
             stopping.ThrowIfCancellationRequested();
             if (end is { ExitCode: > 0 and < SignalCodes, Problem: { } problem })
             {
+                await Trial.CallOff();
                 entry.Fail(new(JobCode.CommandFailed, PlainText.Of(problem)), end.ExitCode);
                 return;
             }
@@ -59,6 +78,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
         }
         else if (host.BootId() is { } boot && !IsAnother(boot, started) && entry.Run.TryPrevent())
         {
+            await Trial.CallOff();
             entry.Fail(Cause.NeverRan);
             return;
         }
@@ -70,6 +90,24 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
         await Watch(job, entry, started, resumed, stopping);
     }
 
+    /// <summary>True when the boot that the job was to end is already over.</summary>
+    public bool IsRepeat(RebootHost job) => job.EndsBoot is { } ended && host.BootId() is { } boot && boot != ended;
+
+    /// <summary>Says why this machine must not reboot now; null when it may.</summary>
+    public async Task<Cause?> FindObstacle(RebootHost job, CancellationToken stopping)
+    {
+        if ((Refusal(job) ?? await BackupRefusal(job, stopping)) is { } refusal)
+        {
+            return refusal;
+        }
+
+        var isTrial = Trial.IsOn && Trial.IsWanted(new BootKernel(host, isProxmox).Look());
+        return isTrial && await Trial.FindObstacle() is { } unsupported ? RefuseWithoutFallback(unsupported) : null;
+    }
+
+    private static Cause RefuseWithoutFallback(string reason) =>
+        new(JobCode.NoFallback, $"not rebooted, because boot_once is on and there would be no fallback: {reason}");
+
     private async Task Watch(RebootHost job, JournalEntry entry, JobStart started, bool resumed, CancellationToken stopping)
     {
         var (deadline, poll) = (new JobDeadline(job.TimeoutSeconds, started, resumed, clock), FirstPoll);
@@ -79,6 +117,22 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
             if (boot is not null && IsAnother(boot, started))
             {
                 // However late: a machine that was restarted is no timeout.
+                if (await Trial.WaitForVerdict(started.Kernel, stopping) is { } failed)
+                {
+                    var running = new BootKernel(host, isProxmox).Look().Running;
+                    var detail = $"fell back to kernel {running}, which stays pinned, because {failed.Release} has failed: {failed.Reason}";
+                    entry.Finish(JobOutcome.Failed, detail, code: JobCode.WrongKernel, evidence: new() { FailedKernel = failed.Release });
+                    return;
+                }
+
+                if (Trial.IsUnderWay)
+                {
+                    const string Undecided = "rebooted, but its trial boot has not been concluded, so the previous kernel may still be "
+                        + "pinned. See: journalctl -u nanny-boot-once";
+                    entry.Finish(JobOutcome.Failed, Undecided, code: JobCode.WrongKernel);
+                    return;
+                }
+
                 var verdict = await Judge(entry, started, stopping);
                 entry.Finish(verdict.Outcome, verdict.Detail, code: verdict.Code);
                 return;

@@ -46,13 +46,11 @@ internal sealed record MoveRules(
         GuestType type, Vmid vmid, IEnumerable<string> everywhere, Func<NodeName, string?> there, IReadOnlyList<CopiedVolume> volumes)
     {
         var all = string.Join("; ", everywhere.Distinct());
-        var allowed = Ha.Manages(type, vmid) is false ? null : Affinity.Allowed(type, vmid);
+        var followsRules = Ha.Manages(type, vmid) is not false;
         var barred = new Dictionary<NodeName, string>();
         foreach (var node in Others)
         {
-            var reason = all.Length > 0 ? all
-                : allowed?.Contains(node.Value) is false ? $"HA's rules keep it on {string.Join(", ", allowed)}"
-                : there(node);
+            var reason = all.Length > 0 ? all : (followsRules ? Affinity.FindObstacle(type, vmid, node) : null) ?? there(node);
             if (reason is not null)
             {
                 barred[node] = PlainText.Of(reason, 200);

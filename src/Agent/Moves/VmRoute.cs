@@ -105,9 +105,8 @@ internal static class VmRoute
 
     private static bool HaKeepsToReplicas(Vmid vmid, MoveRules rules)
     {
-        var allowed = rules.Affinity.Allowed(GuestType.Qemu, vmid);
-        var targets = rules.Others.Select(node => node.Value).Where(node => allowed?.Contains(node) is not false);
-        return targets.All(rules.ReplicatedTo(vmid).Contains);
+        var targets = rules.Others.Where(node => rules.Affinity.FindObstacle(GuestType.Qemu, vmid, node) is null);
+        return targets.Select(node => node.Value).All(rules.ReplicatedTo(vmid).Contains);
     }
 
     // A live migration copies only the present contents of a disk, and then destroys the source with all its snapshots. Proxmox VE

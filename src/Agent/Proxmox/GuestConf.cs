@@ -60,6 +60,9 @@ internal sealed record GuestConf
     /// <summary>The <c>order</c> of <c>startup</c>; null when absent.</summary>
     public int? StartupOrder { get; private set; }
 
+    /// <summary>The <c>up</c> of <c>startup</c>: seconds until the next guest is started; null when absent.</summary>
+    public int? StartupDelay { get; private set; }
+
     /// <summary>The words of <c>nameserver</c>, unchecked.</summary>
     public IReadOnlyList<string> NameServers { get; private set; } = [];
 
@@ -160,7 +163,10 @@ internal sealed record GuestConf
                 case "lock": conf.Lock = Plain(value, 40); break;
                 case "template": conf.Template = IsOn(value); break;
                 case "onboot": conf.OnBoot = IsOn(value); break;
-                case "startup": conf.StartupOrder = ParseStartupOrder(value); break;
+                case "startup":
+                    conf.StartupOrder = ParseCount(SubKeys.Get(value, "order", bare: true));
+                    conf.StartupDelay = ParseCount(SubKeys.Get(value, "up"));
+                    break;
                 case "nameserver": conf.NameServers = Plain(value, 400).Split(' ', ',', ';'); break;
                 case "tags": conf.Tags = TagsOf(value); break;
                 case "cores": cores = Number(key, value); wrongCores = cores is null; break;
@@ -186,10 +192,8 @@ internal sealed record GuestConf
             return isInit ? null : Plain(program, 200);
         }
 
-        private static int? ParseStartupOrder(ReadOnlySpan<char> value) =>
-            int.TryParse(SubKeys.Get(value, "order", bare: true), NumberStyles.None, CultureInfo.InvariantCulture, out var order)
-                ? order
-                : null;
+        private static int? ParseCount(ReadOnlySpan<char> text) =>
+            int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : null;
 
         private static bool NamesFuseDevice(ReadOnlySpan<char> value) => value.Contains("/dev/fuse", StringComparison.Ordinal);
 

@@ -21,11 +21,20 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan LockTimeout = TimeSpan.FromMinutes(15);
 
-    /// <summary>Checks, reboots, checks again, and ends the job. A machine that can't be checked is still rebooted.</summary>
+    /// <summary>
+    /// Checks, reboots, checks again, and ends the job. A machine that can't be checked is still rebooted, except in a
+    /// rolling update, which would go on to the next node without knowing.
+    /// </summary>
     public async Task RunAround(JobSteps journal, Func<JournalEntry, Task> reboot)
     {
         var before = (await journal.Once("before", async () => new Evidence { Before = await checker.CheckBefore() })).Before!;
         var step = entry.AsStep();
+        var isOfCampaign = entry.Received.Job is RebootHost { Plan: not null };
+        if (isOfCampaign && step is { Started: null, End: null } && before.FindSilence() is { } cause)
+        {
+            step.Fail(Cause.NotReady($"not rebooted, because its health checks can't be run: {cause}"));
+        }
+
         if (step.End is null)
         {
             await reboot(step);
@@ -40,7 +49,7 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
         }
         else if (end.Outcome is not JobOutcome.Succeeded)
         {
-            entry.Finish(end.Outcome, end.Detail, end.ExitCode, code: end.Code);
+            entry.Finish(end.Outcome, end.Detail, end.ExitCode, warning: end.Warning, code: end.Code, evidence: end.Evidence);
         }
         else if (before.FindSilence() is { } silence)
         {
@@ -192,19 +201,22 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
         if (outcome.Failed is [])
         {
             evidence = evidence with { Watched = order.Policy.LookAgainSeconds is 0 ? null : outcome.ListWatched() };
-            entry.Finish(JobOutcome.Succeeded, ownReboot?.Detail, ownReboot?.ExitCode, warning: outcome.Warning, evidence: evidence);
+            var warning = ownReboot?.Warning ?? outcome.Warning;
+            entry.Finish(JobOutcome.Succeeded, ownReboot?.Detail, ownReboot?.ExitCode, warning: warning, evidence: evidence);
             return;
         }
 
         var summary = CheckText.Summarize(outcome.Failed);
         var detail = ownReboot is null
-            ? $"It was stopped for the restart of its host. Worse after that: {summary}."
-            : $"It has restarted. Worse after the restart: {summary}.";
+            ? $"Health checks have failed since the update or reboot of its host: {summary}."
+            : $"Health checks have failed since its reboot: {summary}.";
         if (ProviderRule.FindBroken(await checker.Providers.Observe()) is { } broken)
         {
             detail += $" {Wording.Capital(broken)}.";
         }
 
-        entry.Finish(JobOutcome.Failed, detail, ownReboot?.ExitCode, code: JobCode.WorseAfterRestart, evidence: evidence);
+        entry.Finish(
+            JobOutcome.Failed, detail, ownReboot?.ExitCode, warning: ownReboot?.Warning, code: JobCode.WorseAfterRestart,
+            evidence: evidence);
     }
 }

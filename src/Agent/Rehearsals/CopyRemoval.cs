@@ -4,6 +4,7 @@ using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.Rehearsals;
 
@@ -94,7 +95,7 @@ internal sealed class CopyRemoval(GuestCopy copy)
                 await removal.Run();
                 return;
             }
-            catch (StepException failure) when (!GuestLock.IsRefusal(failure.Message))
+            catch (StepException failure) when (!JobCode.IsLockRefusal(failure.Message))
             {
                 // It may be half removed now.
             }

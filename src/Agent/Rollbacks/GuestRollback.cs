@@ -4,6 +4,7 @@ using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Rollbacks;
@@ -136,7 +137,7 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
     private async Task<string> MetLock(string problem, DateTimeOffset? by)
     {
         var hasBegun = (await guest.Read()).Conf.Lock is "rollback";
-        var isRefused = GuestLock.IsRefusal(problem) || await others.Holder() is not null;
+        var isRefused = JobCode.IsLockRefusal(problem) || await others.Holder() is not null;
         if (hasBegun || !isRefused || node.Clock.GetUtcNow() > WaitUntil(by))
         {
             return "no";
@@ -209,7 +210,7 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
             await SetTag(on: true);
             return true;
         }
-        catch (StepException failure) when (GuestLock.IsRefusal(failure.Message) && node.Clock.GetUtcNow() <= WaitUntil(by))
+        catch (StepException failure) when (JobCode.IsLockRefusal(failure.Message) && node.Clock.GetUtcNow() <= WaitUntil(by))
         {
             return false;
         }
@@ -320,7 +321,7 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
         {
             await SetTag(on: false);
         }
-        catch (StepException failure) when (GuestLock.IsRefusal(failure.Message))
+        catch (StepException failure) when (JobCode.IsLockRefusal(failure.Message))
         {
             throw new StepException($"the guest is locked: remove its tag {Tag} afterwards, or its snapshots stay");
         }

@@ -280,7 +280,9 @@ internal sealed class ProtectedUpdate(
 
     private async Task Conclude(JobEnd end, PatchHandler patches, CancellationToken stopping)
     {
-        if (Evidence.DescribeFailure() is var (code, message))
+        // Nothing is undone on a node, so an installation that has failed there keeps its own code and message.
+        var keepsFailure = IsOfHost && end.Outcome is not JobOutcome.Succeeded;
+        if (!keepsFailure && Evidence.DescribeFailure() is var (code, message))
         {
             end = end with { Outcome = JobOutcome.Failed, Code = code, Detail = message };
         }

@@ -161,11 +161,11 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         }
 
         progress.Running();
-        await new RevertJob(job, guest, entry, steps, checker, runs) { HasHealthChecks = guest is not null || node is null }.Run();
+        await new RevertJob(job, guest, entry, steps, checker, runs).Run();
     }
 
     private HealthChecker CreateChecker(PveGuest? guest, ProtectionOrder order, CancellationToken stopping) =>
-        new(host, guest, order, clock, stopping) { Activity = activity };
+        new(host, guest, order, clock, stopping) { Activity = activity, OwnNode = guest is null ? node : null };
 
     private Cause? Refusal(Job job, ProtectionOrder order)
     {

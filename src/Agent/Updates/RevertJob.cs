@@ -17,9 +17,6 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
     private readonly RevertOrder order = job.Revert!;
     private readonly ProtectionOrder protection = job.Protection!;
 
-    /// <summary>False on a Proxmox VE host, which has no health checks.</summary>
-    public bool HasHealthChecks { get; init; } = true;
-
     public async Task Run()
     {
         var (code, message, evidence) = order.IsAutomatic ? await Repair() : await RevertByHand();
@@ -53,7 +50,7 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
         var report = RepairReport.Nothing;
         if (services.Stopped is [var stopped, ..])
         {
-            report = report with { Obstacle = $"{stopped} was told to stop, so somebody may be working on it." };
+            report = report with { Obstacle = $"{stopped} was stopped on purpose, so somebody may be working on it." };
         }
         else if (now.InDoubt && now.NoRollback is not HealthOutcome.Unexplained)
         {
@@ -142,7 +139,7 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
 
     private async Task<Ending> RevertByHand()
     {
-        var now = HasHealthChecks ? await CheckNow() : new();
+        var now = await CheckNow();
         var tools = new RepairTools(job, order.Update, now.Before ?? [], journal, checker, runs);
         var survey = await tools.Survey("survey");
         if ((order.Force ? survey.Error : survey.FindObstacle()) is { } obstacle)
@@ -179,7 +176,7 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
             return new(JobCode.RevertFailed, error, evidence);
         }
 
-        if (HasHealthChecks && (await tools.Check("check-revert", isLast: true)).Failed is [_, ..] broken)
+        if ((await tools.Check("check-revert", isLast: true)).Failed is [_, ..] broken)
         {
             var message = $"The packages were reverted, but these health checks have failed since: {CheckText.Summarize(broken)}.";
             return new(JobCode.RevertFailed, message, evidence with { Before = now.Before, Failed = broken });

@@ -8,6 +8,7 @@ using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Contracts.Protections;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.FeatureLevels;
@@ -78,7 +79,8 @@ internal static class RevertEndpoints
             return refusal.ToResult()!;
         }
 
-        if (machine.IsHost && await grains.GetGrain<IClusterPatchOrchestrator>(machine.Cluster.Value).Get() is { IsOver: false })
+        var campaign = machine.IsHost ? await grains.GetGrain<IClusterPatchOrchestrator>(machine.Cluster.Value).Get() : null;
+        if (campaign is { IsOver: false, Status: not CampaignStatus.Halted })
         {
             const string Running = "A rolling update of this cluster is running. Let it end or cancel it, then revert.";
             return new Refusal("campaign-running", Running).ToResult()!;

@@ -121,6 +121,10 @@ internal static class CoverageEndpoints
     internal static ScheduleSpec WithServerReboot(ScheduleSpec spec) =>
         spec with { Options = new(spec.Options ?? []) { [OldCodeRestarts.ServerOption] = JsonSerializer.SerializeToElement(true) } };
 
+    /// <summary>A schedule's settings with the removal of old kernels turned on.</summary>
+    internal static ScheduleSpec WithKernelRemoval(ScheduleSpec spec) =>
+        spec with { Options = new(spec.Options ?? []) { [Coverage.OldKernels] = JsonSerializer.SerializeToElement(true) } };
+
     private static IEnumerable<(Schedule Before, ScheduleSpec After)> ChangeSchedules(Coverage coverage)
     {
         foreach (var (schedule, names) in coverage.SchedulesOfYes())
@@ -131,6 +135,11 @@ internal static class CoverageEndpoints
         foreach (var schedule in coverage.SkippingServer)
         {
             yield return (schedule, WithServerReboot(ScheduleSpec.Of(schedule)));
+        }
+
+        foreach (var schedule in coverage.KeepingKernels)
+        {
+            yield return (schedule, WithKernelRemoval(ScheduleSpec.Of(schedule)));
         }
     }
 
@@ -162,9 +171,12 @@ internal static class CoverageEndpoints
     {
         foreach (var schedule in schedules)
         {
-            var detail = schedule.RestartsOldCode
-                ? $"options.{OldCodeRestarts.ServerOption}: true"
-                : $"options.sources: {string.Join(", ", schedule.Patch.SourceNames())}";
+            var detail = schedule.Action switch
+            {
+                ScheduleAction.Reboot => $"options.{OldCodeRestarts.ServerOption}: true",
+                ScheduleAction.Campaign => $"options.{Coverage.OldKernels}: true",
+                _ => $"options.sources: {string.Join(", ", schedule.Patch.SourceNames())}",
+            };
             if (await writes.Store("replace-schedule", schedule.Name, detail, () => grains.Book().Put(schedule)) is { } refused)
             {
                 return refused;
@@ -195,7 +207,7 @@ internal static class CoverageEndpoints
         return new(coverage.Found, coverage.IsOpen, [.. coverage.Allows()], schedules, coverage.AgentsWithoutCommands())
         {
             HasAgreed = book.Answers?.Any(answer =>
-                answer.Value && answer.Key is not (OldCodeRestarts.ServerOption or Coverage.Revert)) is true,
+                answer.Value && answer.Key is not (OldCodeRestarts.ServerOption or Coverage.Revert or Coverage.OldKernels)) is true,
             Watching = [.. watching.Select(member => member.Name).Order(StringComparer.Ordinal)],
             WaysBack = WaysBack.Of(fleet, ProtectionScopes.TurnedOn(groups.Protections), askedFor: _ => null),
         };

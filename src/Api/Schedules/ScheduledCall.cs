@@ -131,8 +131,13 @@ internal static class ScheduledCall
             return (schedule, errors);
         }
 
-        var patch =
-            schedule.Patch with { Mode = PatchMode.Apply, Exclusions = order?.Exclusions ?? [], SecurityOnly = request.SecurityOnly };
+        var patch = schedule.Patch with
+        {
+            Mode = PatchMode.Apply,
+            Exclusions = order?.Exclusions ?? [],
+            SecurityOnly = request.SecurityOnly,
+            RemoveOldKernels = request.RemoveOldKernels,
+        };
         return (schedule with { Campaign = order, Patch = patch }, errors);
     }
 }

@@ -19,7 +19,7 @@ public record CampaignRequest(string? Mode) : IAudited
     /// <summary>A node that goes first and is watched before the next.</summary>
     public string? Canary { get; init; }
 
-    /// <summary>Seconds the canary is watched, 0 to 604800; 3600 without it.</summary>
+    /// <summary>Seconds the canary, or the first node with a new kernel series, is watched: 0 to 604800; 3600 without it.</summary>
     public int? SoakSeconds { get; init; }
 
     /// <summary>Guests patched before their node: <c>none</c> (the usual), <c>tagged</c>, <c>all</c>.</summary>
@@ -49,6 +49,9 @@ public record CampaignRequest(string? Mode) : IAudited
     /// <summary>Whether Ceph's daemons that run old code are restarted one by one also with <c>reboot</c> <c>never</c>.</summary>
     public bool RestartCeph { get; init; }
 
+    /// <summary>Whether each node's update removes the kernels that apt no longer needs and that are older than the running one.</summary>
+    public bool RemoveOldKernels { get; init; }
+
     /// <summary>When a node fails: <c>stop</c> (the usual), <c>skip-node</c>.</summary>
     public string? OnFailure { get; init; }
 
@@ -72,7 +75,7 @@ public record CampaignRequest(string? Mode) : IAudited
 
     /// <summary>
     /// Warnings that stop nothing: checks of Ceph such as <c>OSD_NEARFULL</c>, its flags such as <c>nosnaptrim</c>, ZFS pools that are not
-    /// online such as <c>pool:rpool</c>, and <c>boot-partitions</c>. At most 100.
+    /// online such as <c>pool:rpool</c>, <c>boot-partitions</c> and <c>kernel</c>. At most 100.
     /// </summary>
     public IReadOnlyList<string?>? AcceptWarnings { get; init; }
 
@@ -126,6 +129,7 @@ public record CampaignRequest(string? Mode) : IAudited
             WithoutQuorum = Choice<Domain.Campaigns.WithoutQuorum>(errors, "without_quorum", WithoutQuorum, Domain.Campaigns.WithoutQuorum.Stop),
             RemoveSnapshots = RemoveSnapshots,
             RestartCeph = RestartCeph,
+            RemoveOldKernels = RemoveOldKernels,
             ApproveReboots = ApproveReboots,
             ByHand = ByHand,
             CephFlags = CephFlags ?? true,
@@ -189,6 +193,7 @@ public record CampaignRequest(string? Mode) : IAudited
             ("reboot", Reboot is not null && order.Reboot is not RebootPolicy.Never),
             ("without_quorum", order.WithoutQuorum is not Domain.Campaigns.WithoutQuorum.Stop),
             ("restart_ceph", RestartCeph),
+            ("remove_old_kernels", RemoveOldKernels),
             ("approve_reboots", ApproveReboots),
             ("window_end", WindowEnd is not null),
             ("exclusions", Exclusions is [_, ..]),

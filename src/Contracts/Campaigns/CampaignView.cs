@@ -30,6 +30,10 @@ public sealed record CampaignView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HaltedHost? HaltedHost { get; init; }
 
+    /// <summary>What a node's update has broken, until a user resumes or starts another rolling update; absent otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdateHarm? Harm { get; init; }
+
     /// <summary>The host that it keeps emptied while it waits for a person, and whether that may restart; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HeldHost? HeldHost { get; init; }
@@ -44,6 +48,7 @@ public sealed record CampaignView(
         campaign.Nodes, campaign.CephFlags, campaign.Order!)
     {
         CephOsds = campaign.CephOsds,
+        Harm = campaign.Harm,
         HeldHost = HeldHost.Of(campaign),
         HaltedAt = GuestSkips.HaltedAt(campaign),
         HaltedHost = campaign is { Status: CampaignStatus.Halted, Current: { } node } ? new(node.Node, HostSkips.Obstacle(campaign)) : null,

@@ -35,6 +35,11 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
         if (ended.Status is CampaignStatus.Halted)
         {
             console.WriteLine(Safe.Line(ended.Reason));
+            if (ended.Harm is { } harm)
+            {
+                console.WriteLine(Safe.Line($"To revert the update, if reverts were turned on before it: nannyctl revert {harm.Node}"));
+            }
+
             console.WriteLine($"To try again: nannyctl rolling-update resume {cluster}");
             console.WriteLine($"To end it and put back what it changed: nannyctl rolling-update end {cluster}");
         }

@@ -14,7 +14,8 @@ internal sealed class OrderOptions : BodyOptions
         List("--node", "A host; repeat for several, in their order. Default: all, in the order that disturbs least.",
             "HOST", nameof(CampaignRequest.Nodes));
         Text("--canary", "A host that goes first and is watched before the next.", "HOST", nameof(CampaignRequest.Canary));
-        Seconds("--soak-seconds", "How long the canary is watched; 3600 without it.", nameof(CampaignRequest.SoakSeconds));
+        Seconds("--soak-seconds", "How long the canary, or the first node with a new kernel series, is watched; 3600 without it.",
+            nameof(CampaignRequest.SoakSeconds));
         Text("--guests", "Guests that are updated before their host: none (default), tagged, all.",
             "WHICH", nameof(CampaignRequest.Guests));
         Text("--guest-tag", "The tag for --guests tagged.", "TAG", nameof(CampaignRequest.GuestTag));
@@ -29,6 +30,8 @@ internal sealed class OrderOptions : BodyOptions
         Text("--reboot", "When hosts restart: if-needed (default), always, never.", "WHEN", nameof(CampaignRequest.Reboot));
         Flag("--restart-ceph", "With --reboot never: restart Ceph's daemons that run old code, one by one.", true,
             nameof(CampaignRequest.RestartCeph));
+        Flag("--remove-old-kernels", "Remove the kernels that apt no longer needs and that are older than the running one.", true,
+            nameof(CampaignRequest.RemoveOldKernels));
         Text("--on-failure", "When a host fails: stop (default), or skip-node.", "WHAT", nameof(CampaignRequest.OnFailure));
         Text("--without-quorum", "A host without which the rest would lose quorum: stop (default), or patch-only.", "WHAT",
             nameof(CampaignRequest.WithoutQuorum));
@@ -42,8 +45,8 @@ internal sealed class OrderOptions : BodyOptions
             true, nameof(CampaignRequest.RestartServices));
         Flag("--accept-repository-problems", "Update hosts even if their package repositories have problems.", true,
             nameof(CampaignRequest.AcceptRepositoryProblems));
-        List("--accept", "A warning that stops nothing: a check or flag of Ceph, pool:NAME or boot-partitions; may be repeated.", "NAME",
-            nameof(CampaignRequest.AcceptWarnings));
+        List("--accept", "A warning that stops nothing: a check or flag of Ceph, pool:NAME, boot-partitions or kernel; may be repeated.",
+            "NAME", nameof(CampaignRequest.AcceptWarnings));
         WindowEnd = Time(new("--window-end", "When no further host may begin", MomentRole.Start), nameof(CampaignRequest.WindowEnd));
         List("--exclude", "A package or pattern to skip; may be repeated.", "PACKAGE", nameof(CampaignRequest.Exclusions));
         (string Option, string Description, string Field)[] limits =

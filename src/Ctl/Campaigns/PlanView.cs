@@ -65,6 +65,11 @@ internal sealed class PlanView
             Add(0, $"Only guests with the tag {plan.Order.GuestTag} are updated. For all, use --guests all.");
         }
 
+        if (plan.KernelSeriesNote is { } series)
+        {
+            Add(0, series, Color.Yellow);
+        }
+
         foreach (var note in plan.StorageNotes ?? [])
         {
             Add(0, note, Color.Yellow);

@@ -4,6 +4,7 @@ using NannyOrleans.Contracts.People;
 using NannyOrleans.Contracts.Scripts;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Schedules;
+using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Updates;
 
 namespace NannyOrleans.Ctl.Typos;
@@ -56,7 +57,7 @@ internal static partial class KnownNames
 
     /// <summary>A sentence for each typed package or pattern that matches none of the known ones.</summary>
     public static IEnumerable<string> PackageWarnings(IEnumerable<string> typed, IReadOnlyCollection<string> known, string where) =>
-        typed.Distinct().Where(pattern => !known.Any(package => Matches(pattern, package)))
+        typed.Except([KernelHolds.NewSeries]).Where(pattern => !known.Any(package => Matches(pattern, package)))
             .Select(pattern => Sentences.Join($"'{pattern}' matches no known update of {where}.", Nearest.Question(pattern, known)));
 
     /// <summary>Warns when no account has a name.</summary>

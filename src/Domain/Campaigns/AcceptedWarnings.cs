@@ -3,7 +3,7 @@ using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Campaigns;
 
-/// <summary>The names in <see cref="CampaignOrder.AcceptWarnings"/>: Ceph's checks and flags, ZFS pools, and the boot partitions.</summary>
+/// <summary>The names in <see cref="CampaignOrder.AcceptWarnings"/>: of Ceph, ZFS pools, the boot partitions and the kernel.</summary>
 public static partial class AcceptedWarnings
 {
     /// <summary>The most names in one order.</summary>
@@ -11,6 +11,9 @@ public static partial class AcceptedWarnings
 
     /// <summary>The name for boot partitions that are full, or can't be measured.</summary>
     public const string BootPartitions = "boot-partitions";
+
+    /// <summary>The name for a kernel that lacks its initrd or a module, or has failed on another node.</summary>
+    public const string Kernel = "kernel";
 
     /// <summary>The name for a ZFS pool that is not online.</summary>
     public static string Pool(string pool) => $"pool:{pool}";
@@ -21,7 +24,7 @@ public static partial class AcceptedWarnings
         if (name is null || !Name().IsMatch(name))
         {
             return "It must be a check of Ceph such as OSD_NEARFULL, a flag of Ceph such as nosnaptrim, a ZFS pool such as pool:rpool, "
-                + $"or {BootPartitions}.";
+                + $"{BootPartitions} or {Kernel}.";
         }
 
         return name.ToUpperInvariant() switch

@@ -11,6 +11,9 @@ internal static class BootGates
     /// <summary>The condition that the boot partitions have room.</summary>
     public const string Partitions = AcceptedWarnings.BootPartitions;
 
+    /// <summary>The condition that the kernel of the next boot can work.</summary>
+    public const string Kernel = AcceptedWarnings.Kernel;
+
     // With less, the last copy may have been cut off. After an update a partition of 512 MiB may well have less than a kernel needs.
     private const long FullBelowBytes = 8L << 20;
 
@@ -19,8 +22,8 @@ internal static class BootGates
         OfPartitions(order, seen, BootPartitions.KernelBytes);
 
     /// <summary>Before a restart.</summary>
-    public static IEnumerable<GateResult> BeforeRestart(CampaignOrder order, NodePicture? seen) =>
-        OfPools(order, seen).Concat(OfPartitions(order, seen, FullBelowBytes));
+    public static IEnumerable<GateResult> BeforeRestart(CampaignOrder order, NodePicture? seen, ClusterPicture picture) =>
+        [.. OfPools(order, seen), .. OfPartitions(order, seen, FullBelowBytes), .. OfKernel(order, seen, picture)];
 
     /// <summary>True when a storage is on a pool that is not online. It does not name its pool, so all such must be accepted.</summary>
     public static bool IsDamaged(CampaignOrder order, NodePicture node, StorageSeen storage)
@@ -46,6 +49,33 @@ internal static class BootGates
                     + "Upgrade it, or see zpool status there.";
             }
         }
+    }
+
+    // A person who drains a node may be doing so to repair just this.
+    private static IEnumerable<GateResult> OfKernel(CampaignOrder order, NodePicture? seen, ClusterPicture picture)
+    {
+        if (seen is null || order.ByHand || order.Allows(Kernel) || FindKernelProblem(seen, picture) is not { } problem)
+        {
+            return [];
+        }
+
+        return [Wait(Kernel, $"{seen.Node} may not work after a reboot. {problem.TrimEnd('.')}. {order.HowToAccept([Kernel])}")];
+    }
+
+    private static string? FindKernelProblem(NodePicture seen, ClusterPicture picture)
+    {
+        if (seen.HasUnfinishedPackages is true)
+        {
+            return "It has unfinished packages. Run: dpkg --configure -a";
+        }
+
+        var isNew = seen.KernelNewest is not null && seen.KernelNewest != seen.KernelRunning;
+        if (isNew && picture.Nodes.FirstOrDefault(node => node.FailedKernel == seen.KernelNewest && node.Node != seen.Node) is { } other)
+        {
+            return $"It would boot kernel {seen.KernelNewest}, which has failed on {other.Node}. Pin its running kernel";
+        }
+
+        return seen.KernelProblem;
     }
 
     private static IEnumerable<GateResult> OfPools(CampaignOrder order, NodePicture? seen)

@@ -71,7 +71,8 @@ internal static class CampaignEnding
 
     private static CampaignState PutBack(CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {
-        node = node with { Failed = true, Note = campaign.Reason, MissesDaemons = false };
+        campaign = OwnReboots.AdoptDrain(campaign, node, picture.Find(node.Node));
+        node = campaign.Current! with { Failed = true, Note = campaign.Reason, MissesDaemons = false };
         var back = CampaignSteps.PutBack(campaign, node, picture, "What was changed is put back.", now, next);
         return back.Current is { Step: NodeStep.Settle or NodeStep.Back } ? End(back, now) : back;
     }

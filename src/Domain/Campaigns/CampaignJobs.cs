@@ -26,9 +26,13 @@ public static class CampaignJobs
         var move = node.Guests?.FirstOrDefault(one => one.Vmid == work.Vmid);
         var seconds = (int)CampaignMachine.Limit(order, work.Kind is NodeWork.StopGuest ? NodeStep.Drain : node.Step).TotalSeconds;
         var startBy = StartBy(campaign);
-        var (job, says) = work.Kind is NodeWork.RemoveSnapshots
-            ? Removal(work, order, picture, seconds)
-            : Job(work, campaign, seconds, throughHa: move?.ThroughHa is true);
+        var (job, says) = work.Kind switch
+        {
+            NodeWork.RemoveSnapshots => Removal(work, order, picture, seconds),
+            NodeWork.Reboot => (OwnReboots.CreateJob(campaign, work, picture), "Restart"),
+            _ => Job(work, campaign, seconds, throughHa: move?.ThroughHa is true),
+        };
+        job = job with { UndoAfterSeconds = OwnReboots.CountUndoSeconds(order) };
         var isRestart = work.Kind is NodeWork.Reboot or NodeWork.RestartCeph;
         return new(
             job with { StartBy = isRestart && now + RebootWithin < startBy ? now + RebootWithin : startBy },
@@ -88,6 +92,13 @@ public static class CampaignJobs
         {
             ChangedNothing = operation.Findings is { Packages: [], Removed: [] },
         },
+
+        // The reboot itself is done. What follows from the checks is decided when the node has reported.
+        _ when operation is { Work: WorkKind.Restart, Failure: { Code: JobCode.WorseAfterRestart } worse } => new(true, worse.Message)
+        {
+            HasFailedChecks = true,
+            NeedsPassphrase = HarmHalts.NeedsPassphrase(operation.Evidence?.StillFailing),
+        },
         var status => new(
             false,
             $"{What(operation)} of {operation.Name} {(status is OperationStatus.Cancelled ? "was cancelled" : "failed")} "
@@ -100,6 +111,9 @@ public static class CampaignJobs
             ChangedNothing = (operation.Kind is OperationKind.Patch && ComesBeforeInstalling(operation.Failure?.Code))
                 || HasRunNoCommand(operation),
             WrongKernel = operation.Failure?.Code is JobCode.WrongKernel,
+            HasFailedChecks = operation.Failure?.Code is JobCode.ProbeFailed,
+            StayedUp = operation.Failure?.Code is JobCode.ShutdownFailed or JobCode.NoFallback,
+            WasLocked = operation is { Work: WorkKind.CampaignStep, Failure: { } failure } && JobCode.IsLockRefusal(failure.Message),
         },
     };
 
@@ -141,7 +155,7 @@ public static class CampaignJobs
     // The node is up, and its guests are away for nothing. Of one that was given up nobody knows.
     private static bool IsUnbegunReboot(OperationRecord operation) =>
         operation is { Work: WorkKind.Restart, Status: OperationStatus.Failed, StartedAt: null, Failure.Code: not JobCode.Timeout }
-        && operation.Failure.Code is not JobCode.WrongKernel;
+        && operation.Failure.Code is not (JobCode.WrongKernel or JobCode.NoFallback);
 
     private static (Job Job, string Says) Removal(CampaignWork work, CampaignOrder order, ClusterPicture picture, int seconds)
     {
@@ -167,7 +181,6 @@ public static class CampaignJobs
         NodeWork.StopGuest or NodeWork.StartGuest => (
             new PowerGuest(work.Job, seconds, work.Vmid!.Value, work.Kind is NodeWork.StartGuest) { ThroughHa = throughHa },
             work.Kind is NodeWork.StartGuest ? "Start" : "Shutdown"),
-        NodeWork.Reboot => (new RebootHost(work.Job, seconds), "Restart"),
         _ => throw new ArgumentOutOfRangeException(nameof(work), work.Kind, "A patch has a script."),
     };
 }

@@ -29,7 +29,7 @@ public static class CampaignMachine
             return new Refusal("campaign-running", $"Rolling update {campaign.Id} of this cluster {state}.");
         }
 
-        if (plan.Refusal is { } refusal)
+        if ((plan.Refusal ?? HarmHalts.RefuseAfter(campaign.Harm, plan)) is { } refusal)
         {
             return refusal;
         }
@@ -39,6 +39,7 @@ public static class CampaignMachine
             Id = id,
             Order = plan.Order,
             StartedAt = now,
+            Harm = HarmHalts.Inherit(campaign.Harm, plan.Order),
             Nodes = [.. plan.Nodes.Select(node => new NodeProgress(node.Node, NodeStep.Pending) { Since = now, Deadline = now })],
         };
         var started = $"{plan.Order.RequestedBy} started the rolling update of {Wording.Count(plan.Nodes.Count, "host")}.";
@@ -99,6 +100,7 @@ public static class CampaignMachine
         {
             Status = CampaignStatus.Running,
             Reason = null,
+            Harm = campaign is { Status: CampaignStatus.Halted, Probing: not { HaltsFor: not null } } ? null : campaign.Harm,
             Order = windowEnd is null || campaign.Order!.ByHand
                 ? campaign.Order
                 : campaign.Order! with { WindowEnd = windowEnd, Scheduled = null },
@@ -177,7 +179,7 @@ public static class CampaignMachine
         }
 
         var due = node.Work.Where(work => work.End is null && picture.Groups?.HoldsBack(work, node) is not true)
-            .Where(work => ReleaseMoves.Allows(picture, work)).ToArray();
+            .Where(work => ReleaseMoves.Allows(picture, work) && !(now < work.NotBefore)).ToArray();
         return due is [] || IsPuttingBack(node.Step) ? due
             : campaign.Status is CampaignStatus.Aborting ? []
             : (node.Step is NodeStep.PatchGuests or NodeStep.Patch ? Gates.BeforePatch(campaign, node.Node, picture, now) : Gates.BeforeTakeDown(campaign, node.Node, picture, now)).Hold() ? due
@@ -230,7 +232,9 @@ public static class CampaignMachine
     private static CampaignState Step(CampaignState campaign, ClusterPicture picture, DateTimeOffset now, Func<JobId> next) => campaign switch
     {
         { Status: CampaignStatus.Aborting } => CampaignEnding.Look(campaign, picture, now, next),
-        { Current: null } => (campaign with { Status = CampaignStatus.Completed, Reason = null, EndedAt = now }).Tell(null, "Finished.", now),
+        { Current: null } =>
+            (HarmHalts.ForgetIfEverywhere(campaign, picture) with { Status = CampaignStatus.Completed, Reason = null, EndedAt = now })
+                .Tell(null, "Finished.", now),
         { Status: CampaignStatus.Paused, Current: { } node } when node.Step.IsGate() && HandOver.NodeOf(campaign) is null => campaign,
         { Current: { } node } => CampaignSteps.Look(campaign, node, picture, now, next),
     };
@@ -259,7 +263,10 @@ public static class CampaignMachine
     internal static bool IsPuttingBack(NodeStep step) => step is NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome;
 
     internal static TimeSpan SettleTime(CampaignState campaign, NodeProgress node) =>
-        TimeSpan.FromSeconds(campaign.Order!.Canary == node.Node ? campaign.Order.SoakSeconds : campaign.Order.Limits.SettleSeconds);
+        TimeSpan.FromSeconds(IsCanary(campaign, node) ? campaign.Order!.SoakSeconds : campaign.Order!.Limits.SettleSeconds);
+
+    internal static bool IsCanary(CampaignState campaign, NodeProgress node) =>
+        campaign.Order!.Canary == node.Node || node is { TriesKernelSeries: true, Rebooted: true, Failed: false };
 
     private static Refusal NotRunning(CampaignState campaign) => new("campaign-not-running", campaign.Status switch
     {

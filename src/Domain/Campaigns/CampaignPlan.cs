@@ -30,6 +30,14 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? StorageNotes { get; init; }
 
+    /// <summary>Names a new kernel series and says how it is introduced; absent when the update brings none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KernelSeriesNote { get; init; }
+
+    /// <summary>The plan with the forecasts of its nodes.</summary>
+    public CampaignPlan WithForecasts(IReadOnlyList<NodePlan> nodes, ClusterPicture picture) =>
+        this with { Nodes = nodes, KernelSeriesNote = KernelSeries.Describe(this with { Nodes = nodes }, picture) };
+
     /// <summary>The plan for a cluster.</summary>
     /// <param name="order">What was asked for.</param>
     /// <param name="picture">The cluster.</param>
@@ -73,7 +81,8 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
         string[] notes = order.Mode is PatchMode.DryRun
             ? []
             : [.. CephGates.Notes(order, picture, now), .. BootGates.Notes(order, picture)];
-        return new(order, nodes, count.Value?.View(), WouldLoseQuorum(order, nodes, count) ?? WouldHalt(order, nodes, count))
+        var refusal = WouldLoseQuorum(order, nodes, count) ?? WouldHalt(order, nodes, count) ?? HarmHalts.RefuseWhileBroken(order, picture);
+        return new(order, nodes, count.Value?.View(), refusal)
         {
             MixedReleases = ReleaseMoves.Describe(picture),
             WatchOnly = watching is [] || order.Nodes is not null ? null : watching,

@@ -51,6 +51,7 @@ public static class CampaignReports
             NodeStep.Settle => now + Pace < node.Deadline ? null : Pace,
             NodeStep.Ready when node.RestartedDaemons is not null => Awaiting, // Ceph recovers from each restart within seconds
             NodeStep.Pending or NodeStep.Preflight or NodeStep.Ready or NodeStep.LastLook => Pace,
+            NodeStep.Reboot when node.RunsOwnReboot && CampaignSteps.IsBusy(node) => Pace,
             _ when CampaignSteps.IsBusy(node) => due ? Pace : null,
             NodeStep.CephRestart => Awaiting,
             NodeStep.Assess or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.Reboot or NodeStep.Back or NodeStep.MaintenanceOff or NodeStep.GuestsHome => Awaiting,

@@ -44,6 +44,10 @@ public sealed record CampaignState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public GuestProbing? Probing { get; init; }
 
+    /// <summary>Harm that nobody has acknowledged, from this campaign or an earlier one; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdateHarm? Harm { get; init; }
+
     /// <summary>What happened and is not in history yet, oldest first.</summary>
     public IReadOnlyList<CampaignEvent> News { get; init; } = [];
 
@@ -155,6 +159,26 @@ public sealed record NodeProgress(NodeName Node, NodeStep Step)
     /// <summary>Whether daemons of Ceph have not come back in time. The guests then come home, and <c>noout</c> stays.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool MissesDaemons { get; init; }
+
+    /// <summary>Whether its agent shuts down and starts the guests that stay, as a part of the reboot.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RunsOwnReboot { get; init; }
+
+    /// <summary>Whether it is the first node to boot a new kernel series, and is therefore watched like a canary.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool TriesKernelSeries { get; init; }
+
+    /// <summary>Its agent, by which its update can be reverted; null before its turn.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public AgentId? Agent { get; init; }
+
+    /// <summary>Whether it has halted the campaign by failing its own health checks.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasFailedChecks { get; init; }
+
+    /// <summary>Whether it only fails them because a service waits for its passphrase.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsPassphrase { get; init; }
 }
 
 /// <summary>Something that was asked of an agent or of the control plane, or is to be; its id makes asking twice harmless.</summary>
@@ -176,6 +200,10 @@ public sealed record CampaignWork(JobId Job, NodeWork Kind, NodeName Via)
     /// <summary>True for the setting of Ceph's flag when no earlier try of this campaign can have left it set.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsFirstTry { get; init; }
+
+    /// <summary>When a repeated migration may be asked for; null for work that needn't wait.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? NotBefore { get; init; }
 
     /// <summary>How it ended; null while it has not, or nobody knows.</summary>
     public WorkEnd? End { get; init; }
@@ -205,6 +233,22 @@ public sealed record WorkEnd(bool Succeeded, string? Detail)
     /// <summary>Whether the host has restarted, and come back with another kernel than it should.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WrongKernel { get; init; }
+
+    /// <summary>Whether the agent has called the reboot off after beginning with it, and has started the guests again.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool StayedUp { get; init; }
+
+    /// <summary>Whether the node has failed its health checks after this work.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasFailedChecks { get; init; }
+
+    /// <summary>Whether that is only because a service waits for its passphrase.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsPassphrase { get; init; }
+
+    /// <summary>Whether Proxmox VE has refused a migration for a lock, such as that of a running replication.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasLocked { get; init; }
 }
 
 /// <summary>What is asked for.</summary>
@@ -272,6 +316,14 @@ public sealed record GuestMove(Vmid Vmid, GuestType Type, string Name, GuestWay 
     /// <summary>Whether HA is asked to stop it, and to start it again.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ThroughHa { get; init; }
+
+    /// <summary>Whether its migration back has run and failed, for another reason than a lock.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRefusedAtHome { get; init; }
+
+    /// <inheritdoc cref="GuestSeen.StartupOrder"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? StartupOrder { get; init; }
 
     /// <summary>In a plan: whether our snapshots of it are removed first, since it could not move with them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

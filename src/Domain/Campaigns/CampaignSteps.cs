@@ -15,14 +15,18 @@ internal static partial class CampaignSteps
         {
             _ when OutOfTime(campaign, node, now) is { } note => LeaveForNextTime(campaign, node with { Note = note }, now),
             NodeStep.Pending when campaign.Order!.ByHand => BeginByHand(campaign, node, picture, now),
-            NodeStep.Pending => campaign.Go(node, NodeStep.Preflight, $"Checking {node.Node}.", now),
+            NodeStep.Pending => campaign.Go(node with { Agent = seen?.Agent }, NodeStep.Preflight, $"Checking {node.Node}.", now),
+            NodeStep.Preflight or NodeStep.PatchGuests
+                when GuestProbes.BeforeInstallation(campaign, node, picture, now, next) is { } checking => checking,
             NodeStep.Preflight => AtGates(campaign, node, Gates.BeforePatch(campaign, node.Node, picture, now), now, () => AfterPreflight(campaign, node, now, next)),
             NodeStep.PatchGuests => AfterWork(campaign, node, now, () => Patch(TellLeftOut(campaign, node, now), node, now, next)),
+            NodeStep.Patch when HarmHalts.AfterInstallation(campaign, node, now) is { } halted => halted,
             NodeStep.Patch => AfterWork(campaign, node, now, () => Patched(TellLeftOut(campaign, node, now), node, now)),
             NodeStep.Assess => Assess(campaign, node, seen, picture, now),
             NodeStep.Approval when campaign.Order!.ByHand => HandOver.Look(campaign, node, picture, now, next),
             NodeStep.Approval when node.Approved => campaign.Go(node, NodeStep.Ready, $"The restart of {node.Node} is approved.", now),
             NodeStep.Approval => campaign,
+            NodeStep.Ready when campaign.Probing?.HaltsFor is not null => GuestProbes.Halt(campaign, node, now),
             NodeStep.Ready when GuestProbes.AreAwaited(campaign) => GuestProbes.Await(campaign, node, now),
             // An earlier answer may be from before the last daemon's restart, or show a noout that was ours.
             NodeStep.Ready when node.Work is [] && seen is { KnowsCephDaemons: true } && Gates.IsToAnswerAgain(node, seen, now) => campaign,
@@ -31,7 +35,7 @@ internal static partial class CampaignSteps
                     () => CephSteps.BeginRestart(campaign, node, picture, now, next)),
             NodeStep.Ready when GuestProbes.AreWanted(campaign, node, picture, now) && !WasRebooted(node, seen, now)
                 && Gates.BeforeTakeDown(campaign, node.Node, picture, now).Hold() =>
-                GuestProbes.Begin(campaign, node, picture, next(), now),
+                GuestProbes.Renew(campaign, node, picture, next(), now),
             NodeStep.Ready when WasRebooted(node, seen, now) => Return(campaign, node, now),
             NodeStep.Ready when node.Work is not [] => SnapshotClearing.Look(campaign, node, picture, now),
             NodeStep.Ready =>
@@ -48,14 +52,18 @@ internal static partial class CampaignSteps
             NodeStep.LastLook when campaign.Order!.ByHand =>
                 AtGates(campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now,
                     () => HandOver.Begin(campaign, node, now)),
-            NodeStep.LastLook => AtGates(campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now, () => Reboot(campaign, node, seen!, now, next)),
+            NodeStep.LastLook =>
+                AtGates(campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now,
+                    () => Reboot(campaign, node, seen!, picture, now, next)),
             // While its job may still come to it, another boot id is not the end of it: it could go down once more.
             NodeStep.Reboot when !IsBusy(node) && WasRebooted(node, seen, now) => Return(campaign, node, now),
             // Its agent may say so before it reports the new boot: the guests come home before the campaign halts.
             NodeStep.Reboot when now < node.Deadline && node.Work.Any(work => work.End is { WrongKernel: true }) => campaign,
+            NodeStep.Reboot when OwnReboots.IsAtWork(campaign, node, seen, now) => campaign,
             NodeStep.Reboot => AfterWork(campaign, node, now,
                 () => AfterDeadline(campaign, node, $"{node.Node} has not reported since its restart.", now)),
             NodeStep.CephRestart => AfterWork(campaign, node, now, () => CephSteps.Restarted(campaign, node, now)),
+            NodeStep.Back when HarmHalts.BeforeReturn(campaign, node, seen, now) is { } broken => broken,
             NodeStep.Back when ReleaseMoves.BeforeFailback(campaign, node, picture, now) is [_, ..] down =>
                 now < node.Deadline
                     ? Waiting(campaign, node, down, now)
@@ -73,6 +81,8 @@ internal static partial class CampaignSteps
             NodeStep.Settle when campaign.Probing?.HaltsFor is not null => GuestProbes.Halt(campaign, node, now),
             NodeStep.Settle when now < node.Deadline => campaign,
             NodeStep.Settle when GuestProbes.AreAwaited(campaign) => GuestProbes.Await(campaign, node, now),
+            NodeStep.Settle when GuestProbes.RepeatAfterWatch(campaign, now) is { } repeated => repeated,
+            NodeStep.Settle when HarmHalts.AfterSecondCheck(campaign, node, seen, now) is { } checking => checking,
             NodeStep.Settle => Settled(campaign, node, picture, now),
             _ => campaign,
         };
@@ -270,7 +280,8 @@ internal static partial class CampaignSteps
 
         if (order.WithoutQuorum is WithoutQuorum.PatchOnly && QuorumCount.Of(picture, now) is { Value: { } count } && !count.CouldSurviveLossOf(node.Node))
         {
-            return Settle(campaign, node with { Note = $"{node.Node} needs a restart and was not restarted: the rest of the cluster would lose quorum." }, now);
+            var note = $"{node.Node} needs a restart and was not restarted: the rest of the cluster would lose quorum.";
+            return Restored(campaign, node with { Note = note }, now);
         }
 
         var reason = seen.RebootRequired is null ? null : seen.RebootReason;
@@ -279,15 +290,25 @@ internal static partial class CampaignSteps
 
     // A node on which nothing was done is passed over: the next one's own conditions are looked at all the same.
     private static CampaignState Leave(CampaignState campaign, NodeProgress node, DateTimeOffset now) =>
-        node.Unchanged ? campaign.Go(node, NodeStep.Done, "Nothing to do.", now) : Settle(campaign, node, now);
+        node.Unchanged ? campaign.Go(node, NodeStep.Done, "Nothing to do.", now) : Restored(campaign, node, now);
 
-    private static CampaignState Reboot(CampaignState campaign, NodeProgress node, NodePicture seen, DateTimeOffset now, Func<JobId> next) =>
-        Ask(
-            campaign, node with { BootId = node.BootId ?? seen.BootId, Kernel = node.Kernel ?? seen.KernelNewest }, NodeStep.Reboot,
-            [new(next(), NodeWork.Reboot, node.Node)], $"Restarting {node.Node}.", now);
+    private static CampaignState Reboot(
+        CampaignState campaign, NodeProgress node, NodePicture seen, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
+    {
+        node = node with
+        {
+            BootId = node.BootId ?? seen.BootId,
+            Kernel = node.Kernel ?? seen.KernelNewest,
+            TriesKernelSeries = KernelSeries.GoesFirst(campaign, seen, picture),
+        };
+        return Ask(campaign, node, NodeStep.Reboot, [new(next(), NodeWork.Reboot, node.Node)], $"Restarting {node.Node}.", now);
+    }
 
-    private static CampaignState Return(CampaignState campaign, NodeProgress node, DateTimeOffset now) =>
-        campaign.Go(node with { Rebooted = true }, NodeStep.Back, $"{node.Node} has restarted.", now);
+    private static CampaignState Return(CampaignState campaign, NodeProgress node, DateTimeOffset now)
+    {
+        var back = campaign.Go(node with { Rebooted = true }, NodeStep.Back, $"{node.Node} has restarted.", now);
+        return HarmHalts.AfterReboot(back, node.Work is [var reboot] ? reboot.End : null, now);
+    }
 
     // The node itself is up and has quorum.
     private static CampaignState Back(
@@ -383,7 +404,8 @@ internal static partial class CampaignSteps
     public static CampaignState Fail(CampaignState campaign, NodeProgress node, string reason, DateTimeOffset now)
     {
         var isLeftOut = campaign.Order!.OnFailure is FailurePolicy.SkipNode
-            && node.Step is not (NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome or NodeStep.Reboot);
+            && node.Step is not (NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome)
+            && (node.Step is not NodeStep.Reboot || node.Work.All(work => work.End is { StayedUp: true }));
         return isLeftOut
             ? campaign.With(CampaignMachine.Enter(campaign, node with { Failed = true, Note = reason }, NodeStep.Back, now)).Tell(node.Node,
                 $"Failed: {reason} It is put back and skipped.", now)
@@ -398,7 +420,7 @@ internal static partial class CampaignSteps
         var isChanged = node.Maintenance || campaign.CephFlags.Count > 0 || node.Guests is { Count: > 0 };
         var isUp = node.Step is NodeStep.Ready or NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.LastLook
             || (node.Step is NodeStep.CephRestart && !IsBusy(node))
-            || (node.Step is NodeStep.Reboot && node.Work.All(work => work.End is { NeverRan: true }));
+            || (node.Step is NodeStep.Reboot && node.Work.All(work => work.End is { NeverRan: true } or { StayedUp: true }));
         return isChanged && isUp
             ? campaign.With(CampaignMachine.Enter(campaign, node with { Halts = true, Note = reason }, NodeStep.Back, now))
                 .Tell(node.Node, $"Failed: {reason} What was changed is put back.", now, gates)

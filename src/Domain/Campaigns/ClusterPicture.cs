@@ -96,6 +96,14 @@ public sealed record NodePicture
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? KernelPinnedOnce { get; init; }
 
+    /// <inheritdoc cref="HostSeen.KernelProblem"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KernelProblem { get; init; }
+
+    /// <inheritdoc cref="HostSeen.FailedKernel"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? FailedKernel { get; init; }
+
     /// <summary>Whether it needs a reboot, and why or why that is not known.</summary>
     public bool? RebootRequired { get; init; }
 
@@ -189,6 +197,18 @@ public sealed record NodePicture
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WatchesOnly { get; init; }
 
+    /// <summary>Whether its agent has <see cref="Capability.NodeUpdates"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RunsOwnReboot { get; init; }
+
+    /// <inheritdoc cref="HostSeen.Drain"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DrainSeen? Drain { get; init; }
+
+    /// <summary>The node's own update or reboot that is not known to be good; null when there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdateWatch? Watch { get; init; }
+
     /// <summary>Whether its word stands for the present: not older than twice its interval.</summary>
     public bool IsFresh(DateTimeOffset now) => IsFresh(At, now);
 
@@ -213,6 +233,10 @@ public sealed record GuestPicture(Vmid Vmid, GuestType Type, string Name, GuestS
 
     /// <summary>Whether its node starts it at boot; null when not known.</summary>
     public bool? OnBoot { get; init; }
+
+    /// <inheritdoc cref="GuestSeen.StartupOrder"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? StartupOrder { get; init; }
 
     /// <summary>Whether it is a template, which never runs.</summary>
     public bool Template { get; init; }

@@ -46,6 +46,7 @@ public static class ClusterPictures
                 PveRelease = release,
                 DebianRelease = debian,
                 WatchesOnly = watchesOnly,
+                Watch = known.Inventory?.Updates.Watch,
             };
         }
 
@@ -65,6 +66,8 @@ public static class ClusterPictures
             KernelRunning = report.Host?.KernelRunning,
             KernelNewest = report.Host?.KernelNewest,
             KernelPinnedOnce = report.Host?.KernelPinnedOnce,
+            KernelProblem = report.Host?.KernelProblem,
+            FailedKernel = report.Host?.FailedKernel,
             RebootRequired = report.Host?.RebootRequired,
             RebootReason = report.Host?.RebootReason,
             PendingUpdates = UpdateStatuses.PendingOn(report.Host, inventory.Patches),
@@ -95,6 +98,9 @@ public static class ClusterPictures
             OldCephDaemons = report.Host?.OldCephDaemons,
             NeedsOnlyCeph = report.Host?.NeedsOnlyCeph is true,
             CephRelease = report.Host?.CephRelease,
+            RunsOwnReboot = Capability.Has(report, Capability.NodeUpdates),
+            Drain = report.Host?.Drain,
+            Watch = inventory.Updates.Watch,
         };
     }
 
@@ -109,6 +115,7 @@ public static class ClusterPictures
         {
             IsServer = guest.Vmid == server,
             OnBoot = guest.OnBoot,
+            StartupOrder = guest.StartupOrder,
             Template = guest.Template,
             HaManaged = guest.HaManaged,
             HaState = guest.HaState,

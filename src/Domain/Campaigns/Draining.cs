@@ -16,6 +16,7 @@ internal static class Draining
         // What was decided at a first try stands: it says who is to come home.
         node = node.Guests is null ? node with { Guests = GuestMoves.Of(campaign.OrderAt(node.Node), node.Node, picture, now) } : node;
         node = CephSteps.WithDaemons(campaign, node, picture);
+        node = node with { RunsOwnReboot = OwnReboots.AreUsed(campaign, picture.Find(node.Node)) };
         return CephSteps.SetNoOut(campaign, node, picture, now, next) ?? Maintain(campaign, node, picture, now, next);
     }
 
@@ -73,14 +74,20 @@ internal static class Draining
     public static CampaignState Look(
         CampaignState campaign, NodeProgress node, NodePicture? seen, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {
-        if (now < node.Deadline && Unmoved(node) is { Length: > 0 } unmoved)
+        if (GuestWaves.RetryLocked(campaign, node, now, next) is { } retried)
+        {
+            return retried;
+        }
+
+        // A guest that is still locked when the time is over fails the node, rather than being shut down.
+        if (now < node.Deadline && Unmoved(node) is { Length: > 0 } unmoved && !unmoved.Any(work => work.End!.WasLocked))
         {
             return Redirect(campaign, node, unmoved, picture, now);
         }
 
         return AfterWork(campaign, node, now, () =>
         {
-            var reason = Remaining(node, seen, now, IsToLeave) ?? RemainingHa(node, picture, now);
+            var reason = Remaining(node, seen, now, move => IsToLeave(node, move)) ?? RemainingHa(node, picture, now);
             return reason is null ? Drained(campaign, node, picture, now)
                 : Watched(node, seen, now) is var watched && !ReferenceEquals(watched, node) ? campaign.With(watched)
                 : TriedInVain(campaign, node, seen, now) is { } vain ? Fail(campaign, node, vain, now)
@@ -100,9 +107,7 @@ internal static class Draining
         var listed = picture.Find(node.Node)?.Guests;
         bool IsThere(GuestMove move) =>
             listed is null || listed.Any(guest => guest.Vmid == move.Vmid && guest.Status is not GuestStatus.Stopped);
-        return Ask(
-            campaign, node, NodeStep.Drain, Work(node, node.Guests!.Where(IsThere), next), MoveWords.BeforeDrain(node.Node, node.Guests!),
-            now);
+        return Ask(campaign, node, NodeStep.Drain, Work(node, node.Guests!.Where(IsThere), next), MoveWords.BeforeDrain(node), now);
     }
 
     // A migration that fails may have moved its guest all the same.
@@ -134,20 +139,19 @@ internal static class Draining
             moves.Add(placed);
         }
 
-        var text = string.Join(" ", places.Prepend(MoveWords.AfterDrain(node.Node, moves)));
-        return campaign.Go(node with { Guests = moves }, NodeStep.LastLook, text, now);
+        node = node with { Guests = moves };
+        return campaign.Go(node, NodeStep.LastLook, string.Join(" ", places.Prepend(MoveWords.AfterDrain(node))), now);
     }
 
-    private static CampaignWork[] Work(NodeProgress node, IEnumerable<GuestMove> moves, Func<JobId> next) =>
-    [
-        .. moves.Where(IsToLeave).Select(move => new CampaignWork(next(), Kind(move), node.Node)
-        {
-            Vmid = move.Vmid,
-            Target = move.Target,
-        }),
-    ];
+    private static CampaignWork[] Work(NodeProgress node, IEnumerable<GuestMove> moves, Func<JobId> next)
+    {
+        var all = moves.Where(move => IsToLeave(node, move))
+            .Select(move => new CampaignWork(next(), Kind(move), node.Node) { Vmid = move.Vmid, Target = move.Target });
+        return GuestWaves.PickFirstToLeave(node, [.. all]);
+    }
 
-    private static bool IsToLeave(GuestMove move) => move.Way is GuestWay.Migrate or GuestWay.ShutDown;
+    private static bool IsToLeave(NodeProgress node, GuestMove move) =>
+        move.Way is GuestWay.Migrate or GuestWay.ShutDown && !OwnReboots.Stops(node, move);
 
     private static NodeWork Kind(GuestMove move) => move.Way is GuestWay.Migrate ? NodeWork.MoveGuest : NodeWork.StopGuest;
 

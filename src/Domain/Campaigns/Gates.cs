@@ -98,7 +98,7 @@ public static class Gates
         if (restartsHost)
         {
             gates.Insert(2, Votes(picture, count, node, now));
-            gates.AddRange(BootGates.BeforeRestart(order, seen));
+            gates.AddRange(BootGates.BeforeRestart(order, seen, picture));
             gates.AddRange(Guests(campaign, node, picture, now));
             gates.AddRange(DutyGates.OfContainers(campaign, seen));
             gates.AddRange(picture.Duties?.For(node) ?? []);

@@ -396,7 +396,7 @@ public static class GuestMoves
     private static string Named(GuestPicture guest) => $"{(guest.Type is GuestType.Lxc ? "CT" : "VM")} {guest.Vmid} {guest.Name}";
 
     private static GuestMove Move(GuestPicture guest, GuestWay way, string reason) =>
-        new(guest.Vmid, guest.Type, guest.Name, way, null, reason);
+        new(guest.Vmid, guest.Type, guest.Name, way, null, reason) { StartupOrder = guest.StartupOrder };
 
     private static GateResult Awaits(string reason) => new("guests", GateVerdict.Wait, reason);
 

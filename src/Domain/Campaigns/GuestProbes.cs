@@ -21,8 +21,8 @@ public sealed record GuestProbe(ProbedGuest Guest, OperationRecord? Task, Refusa
 }
 
 /// <summary>
-/// Decides when a campaign probes the guests of a node: before the first thing that may stop one, and once all are home. The probes are no
-/// step's work, since HA and the node's restart stop guests too. They go on beside the steps, also after a halt and after the end.
+/// Decides when a campaign checks the guests of a node: before its installation or drain, and when all are home. The checks are no step's
+/// work, since HA and the node's reboot stop guests too. They go on beside the steps, also after a halt and after the end.
 /// </summary>
 public static class GuestProbes
 {
@@ -32,13 +32,16 @@ public static class GuestProbes
     // A service that is still starting has ten minutes. Probes that end later mark their guest all the same.
     private static readonly TimeSpan AfterTimeout = TimeSpan.FromMinutes(12);
     private static readonly TimeSpan FreshFor = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan ShortestWatch = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(30);
 
     /// <summary>The tasks that should be under way; null for none.</summary>
     public static RestartProbes? Due(CampaignState campaign)
     {
         var isDue = campaign.Probing?.Stage is ProbingStage.After || (campaign.Probing?.Stage is ProbingStage.Before && !campaign.IsOver);
-        return isDue ? new(campaign.Probing!.Round!.Value, campaign.Probing.Node!.Value, campaign.Order!.RequestedBy) : null;
+        return isDue && campaign.Probing is { Round: { } round, Node: { } node } probing
+            ? new(round, node, campaign.Order!.RequestedBy) { IsRepeat = probing.IsRepeat }
+            : null;
     }
 
     /// <summary>Takes how far the probes that are due are. Gives the same state while one is awaited.</summary>
@@ -58,8 +61,10 @@ public static class GuestProbes
         }
 
         campaign = TellUnprobed(campaign, probes.Select(probe => probe.Guest with { Unprobed = WhyNot(probe) }), now);
-        campaign = campaign with { Probing = probing with { Stage = ProbingStage.Idle, Guests = [] } };
         var well = probes.Where(probe => probe.Task?.Status is OperationStatus.Succeeded).Select(probe => probe.Guest).ToArray();
+        var isWatched = !probing.IsRepeat && campaign.Current is { Step: NodeStep.Settle } node && CampaignMachine.IsCanary(campaign, node)
+            && node.Deadline - now > ShortestWatch;
+        campaign = campaign with { Probing = probing with { Stage = ProbingStage.Idle, Guests = isWatched ? well : [], IsRepeat = false } };
         if (well is not [])
         {
             campaign = campaign.Tell(probing.Node, $"The probes of {Named(well)} pass as before.", now);
@@ -84,6 +89,42 @@ public static class GuestProbes
         return !areFresh && Running(node, picture) is not [];
     }
 
+    /// <summary>
+    /// Has the guests checked just before their node's installation, which can break them without any reboot. Null when the step may go on.
+    /// </summary>
+    internal static CampaignState? BeforeInstallation(
+        CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
+    {
+        var isNext = node.Step is NodeStep.Preflight
+            ? campaign.Order!.Guests is GuestsFirst.None
+            : node.Work.All(work => work.End is { Succeeded: true });
+        if (!isNext || campaign.Order!.Mode is not PatchMode.Apply || !OwnReboots.AreUsed(campaign, picture.Find(node.Node)))
+        {
+            return null;
+        }
+
+        if (AreAwaited(campaign))
+        {
+            return Await(campaign, node, now);
+        }
+
+        // After a halt, the checks from before the first try still say what is normal.
+        var isFirstTry = node is { PatchedAt: null, HasFailedChecks: false };
+        return isFirstTry && AreWanted(campaign, node, picture, now) && Gates.BeforePatch(campaign, node.Node, picture, now).Hold()
+            ? Begin(campaign, node, picture, next(), now)
+            : null;
+    }
+
+    /// <summary>
+    /// Begins a round before a drain. If the last one is from before the node's installation, it is concluded first, because otherwise
+    /// what the installation has broken would count as normal.
+    /// </summary>
+    internal static CampaignState Renew(
+        CampaignState campaign, NodeProgress node, ClusterPicture picture, JobId round, DateTimeOffset now) =>
+        campaign.Probing is { Stage: ProbingStage.Away } last && last.Node == node.Node && last.Since < node.PatchedAt
+            ? AtTheirEnd(campaign, node, now)
+            : Begin(campaign, node, picture, round, now);
+
     /// <summary>Begins a round with all guests that run. Which ones are stopped is not known yet: a migration may fail.</summary>
     internal static CampaignState Begin(CampaignState campaign, NodeProgress node, ClusterPicture picture, JobId round, DateTimeOffset now)
     {
@@ -98,22 +139,27 @@ public static class GuestProbes
         return campaign with { Probing = probing };
     }
 
-    /// <summary>Has the guests that were stopped probed again, since the campaign does nothing more to them.</summary>
+    /// <summary>Has the guests checked again, since the campaign does nothing more to them or to their node.</summary>
     internal static CampaignState AtTheirEnd(CampaignState campaign, NodeProgress? node, DateTimeOffset now)
     {
-        if (campaign.Probing is not { Stage: ProbingStage.Away } probing || node?.Guests is not { } moves || probing.Node != node.Node)
+        if (campaign.Probing is not { Stage: ProbingStage.Away } probing || node is null or { Guests: null, PatchedAt: null }
+            || probing.Node != node.Node)
         {
             return campaign;
         }
 
-        var stopped = moves.Where(move => move is not { Type: GuestType.Qemu, Way: GuestWay.Migrate or GuestWay.Ha })
-            .Select(move => probing.Guests.FirstOrDefault(guest => guest.Vmid == move.Vmid)
-                ?? new(move.Vmid, move.Name, "It did not run when the others were probed."))
-            .ToArray();
-        var probed = Array.FindAll(stopped, guest => guest.Unprobed is null);
+        var late = (node.Guests ?? []).Select(move => new ProbedGuest(move.Vmid, move.Name, "It did not run when the others were probed."));
+        ProbedGuest[] guests = [.. probing.Guests.UnionBy(late, guest => guest.Vmid)];
+        var probed = Array.FindAll(guests, guest => guest.Unprobed is null);
         var stage = probed is [] ? ProbingStage.Idle : ProbingStage.After;
-        return TellUnprobed(campaign, stopped, now) with { Probing = probing with { Stage = stage, Since = now, Guests = probed } };
+        return TellUnprobed(campaign, guests, now) with { Probing = probing with { Stage = stage, Since = now, Guests = probed } };
     }
+
+    /// <summary>Has the guests of a canary checked once more at the end of its watch; null when that is not due.</summary>
+    internal static CampaignState? RepeatAfterWatch(CampaignState campaign, DateTimeOffset now) =>
+        campaign.Probing is { Stage: ProbingStage.Idle, Guests: [_, ..] } probing
+            ? campaign with { Probing = probing with { Stage = ProbingStage.After, Since = now, IsRepeat = true } }
+            : null;
 
     /// <summary>Says what a node waits for, once that takes longer than usual.</summary>
     internal static CampaignState Await(CampaignState campaign, NodeProgress node, DateTimeOffset now)
@@ -127,7 +173,7 @@ public static class GuestProbes
         return CampaignSteps.Waiting(campaign, node, [gate], now);
     }
 
-    /// <summary>Halts once for a group that has had enough failures. A person who resumes has seen them.</summary>
+    /// <summary>Halts once for failed health checks. A user who resumes has seen them.</summary>
     internal static CampaignState Halt(CampaignState campaign, NodeProgress node, DateTimeOffset now) =>
         CampaignSteps.Halt(campaign with { Probing = campaign.Probing! with { HaltsFor = null } }, node, campaign.Probing!.HaltsFor!, now);
 
@@ -173,19 +219,28 @@ public static class GuestProbes
             campaign = campaign.Tell(node.Node, $"{Named([probe.Guest])}: {probe.Task!.Failure!.Message}", now);
         }
 
-        var text = $"Worse after the restart: {Named(worse.Select(probe => probe.Guest))}.";
+        var text = $"Health checks have failed in {Named(worse.Select(probe => probe.Guest))}.";
         campaign = campaign.With(node with { Note = node.Note is null ? text : $"{node.Note} {text}" });
 
         var groups = worse.SelectMany(probe => probe.Groups).ToArray();
         string[] failed = [.. probing.FailedGroups, .. groups.Select(group => group.Name)];
         var stopped = Array.Find(groups, group => failed.Count(name => name == group.Name) >= group.StopAfterFailures);
-        string? haltsFor = null;
-        if (stopped is not null && node.Step is NodeStep.Settle && campaign.Nodes.Any(one => one.Step is NodeStep.Pending))
+        string? reason = null;
+        if (HarmHalts.Halts(campaign, node) && worse.Any(probe => !HarmHalts.NeedsPassphrase(probe.Task!.Evidence?.StillFailing)))
         {
-            haltsFor = $"{text} Group {stopped.Name} has reached its stop_after_failures. Fix its members, and then resume.";
+            campaign = HarmHalts.Record(campaign, node, text);
+            reason = $"{text} {HarmHalts.Advise(node)}";
         }
 
-        return campaign with { Probing = probing with { FailedGroups = failed, HaltsFor = haltsFor } };
+        if (stopped is not null)
+        {
+            reason = $"{text} Group {stopped.Name} has reached its stop_after_failures. Fix its members, and then resume.";
+        }
+
+        // A halt for the node's own checks may have come first.
+        var canSpread = node.Step is NodeStep.Settle or NodeStep.Ready && campaign.Nodes.Any(one => one.Step is NodeStep.Pending);
+        var haltsFor = canSpread && campaign.Status is not CampaignStatus.Halted ? reason : null;
+        return campaign with { Probing = probing with { FailedGroups = failed, HaltsFor = probing.HaltsFor ?? haltsFor } };
     }
 
     private static string Named(IEnumerable<ProbedGuest> guests) => guests.Select(guest => $"{guest.Vmid} {guest.Name}").ToArray().Listed();

@@ -18,8 +18,12 @@ public sealed record GuestProbing
     /// <summary>When the probes before, or those afterwards, became due.</summary>
     public DateTimeOffset Since { get; init; }
 
-    /// <summary>The guests of the round.</summary>
+    /// <summary>The guests of the round. While it is idle, those that are checked again at the end of a canary's watch.</summary>
     public IReadOnlyList<ProbedGuest> Guests { get; init; } = [];
+
+    /// <summary>True during that last check.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRepeat { get; init; }
 
     /// <summary>The groups of the guests that were worse in all rounds, once for each guest.</summary>
     public IReadOnlyList<string> FailedGroups { get; init; } = [];

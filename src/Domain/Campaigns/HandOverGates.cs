@@ -36,7 +36,7 @@ internal static class HandOverGates
         }
 
         gates.AddRange([CephGates.BeforeRestart(campaign.Order!, seen, picture, now), Gates.Tasks(seen, node.Node), Empty(node, seen)]);
-        gates.AddRange(BootGates.BeforeRestart(campaign.Order!, seen));
+        gates.AddRange(BootGates.BeforeRestart(campaign.Order!, seen, picture));
         return gates;
     }
 

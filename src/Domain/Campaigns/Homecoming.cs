@@ -16,9 +16,24 @@ internal static class Homecoming
     public static CampaignState Look(
         CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {
+        if (GuestWaves.RetryLocked(campaign, node, now, next) is { } retried)
+        {
+            return retried;
+        }
+
         if (now < node.Deadline && Unmoved(node) is { Length: > 0 } unmoved)
         {
             return GiveUp(campaign, node, unmoved, now);
+        }
+
+        // A guest that fails to start must not keep those of a later order down.
+        if (now < node.Deadline && !IsBusy(node) && Undone(node) is not null)
+        {
+            Found[] stopped = [.. node.Guests!.Select(move => Find(move, node, picture, now)).Where(guest => guest.At == node.Node)];
+            if (Homeward(node, stopped, next) is { Length: > 0 } starts)
+            {
+                return campaign.With(node with { Work = [.. node.Work, .. starts] });
+            }
         }
 
         return AfterWork(campaign, node, now, () =>
@@ -96,12 +111,13 @@ internal static class Homecoming
 
             var failure = MoveWords.Failure(work);
             texts.Add($"{failure}. Looking where {move.Vmid} {move.Name} is now.");
-            return move with { Barred = [.. move.Barred ?? [], node.Node], Failure = failure };
+            var isRefused = work.End is { NeverRan: false, WasLocked: false };
+            return move with { Barred = [.. move.Barred ?? [], node.Node], Failure = failure, IsRefusedAtHome = isRefused };
         }).ToArray();
         return campaign.Go(node with { Guests = moves }, NodeStep.GuestsHome, string.Join(" ", texts), now);
     }
 
-    // A guest that runs elsewhere is no reason to keep the cluster waiting for a person: it stays, and that is said.
+    // A guest that runs elsewhere stays there. If the updated node has failed to take it back, the next one might as well.
     private static CampaignState Finish(CampaignState campaign, NodeProgress node, Found[] all, DateTimeOffset now)
     {
         var failed = all.Where(guest => guest.At is not null && MoveWords.DidNotComeHome(guest.Move, node.Node)).ToArray();
@@ -116,7 +132,9 @@ internal static class Homecoming
             Note = node.Note is null ? text : $"{node.Note} {text}",
             Guests = [.. all.Select(guest => guest.At == node.Node ? guest.Move with { Failure = null } : guest.Move)],
         };
-        return Restored(campaign.Tell(node.Node, text, now), noted, now);
+        campaign = campaign.Tell(node.Node, text, now);
+        var isHarm = failed.Any(guest => guest.At != node.Node && guest.Move.IsRefusedAtHome);
+        return Restored(isHarm ? HarmHalts.BeforeNextNode(campaign, node, text) : campaign, noted, now);
     }
 
     private static CampaignState Leave(CampaignState campaign, NodeProgress node, Found[] left, DateTimeOffset now)
@@ -165,11 +183,12 @@ internal static class Homecoming
     }
 
     // Each is asked for each thing once.
-    private static CampaignWork[] Homeward(NodeProgress node, Found[] awaited, Func<JobId> next) =>
-    [
-        .. awaited.Select(guest => Home(node, guest, next)).OfType<CampaignWork>()
-            .Where(work => node.Work.All(before => before.Vmid != work.Vmid || before.Kind != work.Kind)),
-    ];
+    private static CampaignWork[] Homeward(NodeProgress node, Found[] awaited, Func<JobId> next)
+    {
+        var unasked = awaited.Select(guest => Home(node, guest, next)).OfType<CampaignWork>()
+            .Where(work => node.Work.All(before => before.Vmid != work.Vmid || before.Kind != work.Kind));
+        return GuestWaves.PickFirstToReturn(node, [.. unasked]);
+    }
 
     private static CampaignWork? Home(NodeProgress node, Found guest, Func<JobId> next) => guest switch
     {

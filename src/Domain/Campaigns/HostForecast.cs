@@ -1,6 +1,8 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Campaigns;
 
@@ -12,6 +14,10 @@ namespace NannyOrleans.Domain.Campaigns;
 public sealed record HostForecast(
     IReadOnlyList<string>? Packages, RestartForecast Restart, IReadOnlyList<GuestDowntime>? Guests, string? Downtime)
 {
+    /// <summary>The kernel series that it changes to, such as <c>7.0</c>; absent when it stays on its series.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NewKernelSeries { get; init; }
+
     /// <summary>Foresees a node's turn.</summary>
     /// <param name="order">What was asked for.</param>
     /// <param name="plan">The node's plan.</param>
@@ -28,6 +34,9 @@ public sealed record HostForecast(
             packages = WantedFixes.PackagesOf(fixes);
         }
 
+        packages = KernelSeries.WithoutSkipped(order, seen, packages);
+        var series = order is { Mode: PatchMode.Apply, ByHand: false } ? KernelSeries.FindNew(seen, packages)?.ToString() : null;
+
         // The host counts by itself each day, so it may know of more than its last check did.
         var areAllKnown = plan.PendingUpdates <= (pending?.Count ?? 0);
         var listed = areAllKnown ? packages : null;
@@ -39,7 +48,7 @@ public sealed record HostForecast(
         var restart = RestartForecast.Of(order, plan, seen, packages, areAllKnown);
         if (restart.Outlook is RestartOutlook.None)
         {
-            return new(listed, restart, [], null);
+            return new(listed, restart, [], null) { NewKernelSeries = series };
         }
 
         var undecided = GuestMoves.Undecided(order, plan.Node, picture, now);
@@ -55,7 +64,7 @@ public sealed record HostForecast(
             .Select(DowntimeOf)
             .Select(guest => order.ByHand ? guest.WhilePersonWorks() : guest)
             .OrderBy(guest => guest.Kind).ThenBy(guest => guest.Vmid).ToArray();
-        return new(listed, restart, guests, GuestDowntime.Summary(guests));
+        return new(listed, restart, guests, GuestDowntime.Summary(guests)) { NewKernelSeries = series };
 
         GuestDowntime DowntimeOf(GuestMove move)
         {

@@ -14,8 +14,9 @@ internal static class MoveWords
     public static bool DidNotComeHome(GuestMove move, NodeName home) => move.Failure is not null && move.Barred?.Contains(home) is true;
 
     /// <summary>What is about to be done with the guests of a node.</summary>
-    public static string BeforeDrain(NodeName node, IReadOnlyList<GuestMove> moves)
+    public static string BeforeDrain(NodeProgress progress)
     {
+        var (node, moves) = (progress.Node, AsDrained(progress));
         var sentences = new List<string>();
         if (moves.Count(IsMoved) is > 0 and var moved)
         {
@@ -32,9 +33,10 @@ internal static class MoveWords
     }
 
     /// <summary>What has become of them.</summary>
-    public static string AfterDrain(NodeName node, IReadOnlyList<GuestMove> moves)
+    public static string AfterDrain(NodeProgress progress)
     {
-        if (moves.Count is 0)
+        var (node, moves) = (progress.Node, AsDrained(progress));
+        if (moves.Length is 0)
         {
             return $"No guest had to leave {node}.";
         }
@@ -75,6 +77,10 @@ internal static class MoveWords
     public static string AfterWayHome(GuestMove move, NodeName home, NodeName at) => at == home
         ? $"{Named(move)} is back on {home}, although its migration ended with an error: {move.Failure}."
         : $"{Named(move)} stays on {at}: {move.Failure}.";
+
+    // The drain itself does nothing to a guest that the agent shuts down for the reboot.
+    private static GuestMove[] AsDrained(NodeProgress node) =>
+        [.. node.Guests!.Select(move => OwnReboots.Stops(node, move) ? move with { Way = GuestWay.Leave } : move)];
 
     private static IEnumerable<string> Staying(NodeName node, IReadOnlyList<GuestMove> moves)
     {

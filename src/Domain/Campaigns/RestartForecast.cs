@@ -64,6 +64,12 @@ public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<strin
         }
 
         var reasons = packages.Select(package => ReasonOf(package, seen)).OfType<string>().Distinct().ToList();
+        if (KernelSeries.FindNew(seen, packages) is { } series)
+        {
+            reasons.Remove("new kernel");
+            reasons.Insert(0, $"new kernel series {series}");
+        }
+
         var spareHost = order.Reboot is RebootPolicy.IfNeeded && seen is { KnowsCephDaemons: true };
         var restartsCeph = spareHost && (reasons.Remove(NewCeph) || plan.NeedsOnlyCeph);
         if (plan.RebootRequired is true && !(spareHost && plan.NeedsOnlyCeph))

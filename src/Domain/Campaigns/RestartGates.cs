@@ -18,7 +18,7 @@ public static class RestartGates
     internal static readonly CampaignOrder Order = new(PatchMode.Apply, string.Empty) { Reboot = RebootPolicy.Always };
 
     private static readonly string[] OfCluster =
-        ["report", "quorum", "votes", "nodes", "ha", CephGates.Gate, "tasks", BootGates.Pools, BootGates.Partitions];
+        ["report", "quorum", "votes", "nodes", "ha", CephGates.Gate, "tasks", BootGates.Pools, BootGates.Partitions, BootGates.Kernel];
 
     /// <summary>Whether there is anybody whom the restart of one of its hosts could harm.</summary>
     public static bool Apply(ClusterPicture picture) => picture.Nodes.Count > 1;
@@ -44,7 +44,10 @@ public static class RestartGates
 
     /// <summary>The conditions that a host without a cluster does not meet by its last report: it may not come back.</summary>
     public static IReadOnlyList<GateResult> OfSingleHost(ClusterPicture picture) =>
-        [.. picture.Nodes.SelectMany(host => BootGates.BeforeRestart(Order, host)).Where(gate => gate.Verdict is not GateVerdict.Pass)];
+    [
+        .. picture.Nodes.SelectMany(host => BootGates.BeforeRestart(Order, host, picture))
+            .Where(gate => gate.Verdict is not GateVerdict.Pass),
+    ];
 
     /// <summary>Another host's restart that stands in the way of this one, a campaign's among them; null when there is none.</summary>
     /// <param name="node">The host.</param>

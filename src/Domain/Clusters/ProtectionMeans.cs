@@ -29,6 +29,10 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Reverts { get; init; }
 
+    /// <summary>True when its agent has health checks for the node itself.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ChecksNode { get; init; }
+
     /// <summary>Reads them from an inventory; null without one.</summary>
     public static ProtectionMeans? Of(Inventory? inventory)
     {
@@ -49,6 +53,7 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
             WatchOnly = watchesOnly,
             ChecksClients = Capability.Has(inventory, Capability.ClientChecks),
             Reverts = Capability.Has(inventory, Capability.Reverts),
+            ChecksNode = Capability.Has(inventory, Capability.NodeUpdates),
         };
     }
 }

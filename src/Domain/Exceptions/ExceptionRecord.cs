@@ -35,6 +35,10 @@ public sealed record ExceptionRecord
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HoldCause? Cause { get; init; }
 
+    /// <summary>True when it holds on every node of its target's cluster. Only a check of the target itself releases it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsClusterWide { get; init; }
+
     /// <summary>Why, as a person said; null when nobody did.</summary>
     public string? Reason { get; init; }
 
@@ -49,6 +53,10 @@ public sealed record ExceptionRecord
 
     /// <summary>Whether it does not hold any more.</summary>
     public bool IsExpired(DateTimeOffset now) => ExpiresAt <= now;
+
+    /// <summary>Whether it holds on a machine.</summary>
+    public bool AppliesTo(ExceptionTarget machine) =>
+        Target == machine || (IsClusterWide && machine.Vmid is null && machine.Cluster == Target.Cluster);
 }
 
 /// <summary>What an exception holds for. Not the agent's id: a host that is registered again must keep its brakes.</summary>

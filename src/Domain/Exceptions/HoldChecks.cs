@@ -12,7 +12,7 @@ public static class HoldChecks
     public static bool Covers(IEnumerable<string> patterns, string package)
     {
         var source = SourcePatterns.SourceOf(package);
-        return patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, package, ignoreCase: false)
+        return patterns.Any(pattern => Matches(pattern, package)
             && (source is SourceName.Packages ? SourcePatterns.SourceOf(pattern) == source : SourcePatterns.IsFor(pattern, source)));
     }
 
@@ -47,7 +47,8 @@ public static class HoldChecks
             sentences.Add($"{machine} holds {Wording.FirstOf(twice, 3)} already.");
         }
 
-        var unmatched = names.Except(held).Where(name => pending?.Any(package => Covers([name], package)) is false).ToArray();
+        var unmatched = names.Except([.. held, KernelHolds.NewSeries])
+            .Where(name => pending?.Any(package => Covers([name], package)) is false).ToArray();
         if (unmatched.Length > 0)
         {
             var named = Wording.FirstOf(unmatched, 3);
@@ -56,4 +57,7 @@ public static class HoldChecks
 
         return sentences is [] ? null : string.Join(' ', sentences);
     }
+
+    private static bool Matches(string pattern, string package) =>
+        FileSystemName.MatchesSimpleExpression(pattern, package, ignoreCase: false) || KernelHolds.Covers(pattern, package);
 }

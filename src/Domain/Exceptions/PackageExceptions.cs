@@ -60,7 +60,7 @@ public static class PackageExceptions
 
     /// <summary>Those that hold for a target at a time.</summary>
     public static IReadOnlyList<ExceptionRecord> For(IReadOnlyList<ExceptionRecord> known, ExceptionTarget target, DateTimeOffset now) =>
-        [.. known.Where(one => one.Target == target && !one.IsExpired(now))];
+        [.. known.Where(one => one.AppliesTo(target) && !one.IsExpired(now))];
 
     /// <summary>The refusal of an id that there is not.</summary>
     public const string Unknown = "unknown-exception";

@@ -15,6 +15,8 @@ public static class JobNeeds
         new(Capability.Rehearsals, "rehearsals", JobCode.UnsupportedJob, job => job is PatchGuest { Rehearse: true }),
         new(Capability.Downloads, "downloads", JobCode.UnsupportedJob, job => job is PatchJob { KeepDownloadUntil: not null }),
         new(Capability.Reverts, "reverts", JobCode.UnsupportedJob, job => job is PatchJob { Revert: not null }),
+        new(Capability.NodeUpdates, "a reboot with the shutdown of its guests", JobCode.UnsupportedJob,
+            job => job is RebootHost { Plan: not null }),
         new(Capability.PointRemoval, "the removal of a restore point", JobCode.UnsupportedJob, job => job is RemoveRestorePoints),
         new(Capability.RestartProbes, "probes around the restart of a host", JobCode.UnsupportedJob,
             job => job.Protection?.Look is { IsAroundRestart: true }),

@@ -105,7 +105,7 @@ public static class PatchEntries
         }
 
         var looksPastVersions = HeldVersions.IgnoresHolds(entry.Operation);
-        var excluded = holding.Where(hold => hold.Versions is null || !looksPastVersions).SelectMany(hold => hold.PackageNames)
+        var excluded = holding.Where(hold => hold.Versions is null || !looksPastVersions).SelectMany(ListExclusions)
             .Where(name => SourcePatterns.Reaches(name, source));
         string[] exclusions = [.. job.Exclusions.Concat(excluded).Distinct(StringComparer.Ordinal)];
         return exclusions.Length > PackagePattern.MaxCount
@@ -119,5 +119,9 @@ public static class PatchEntries
                     Exceptions = holding,
                 },
             };
+
+        IEnumerable<string> ListExclusions(PackageExceptionApplied hold) => own.Any(one => one.IsClusterWide && one.Id.Value == hold.Id)
+            ? hold.PackageNames.Select(KernelHolds.LimitToSeries)
+            : hold.PackageNames;
     }
 }

@@ -351,6 +351,12 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         },
         ["wrong-kernel"] = new(
             "does not run the newest or pinned kernel", "Check its boot loader's configuration: proxmox-boot-tool status."),
+        ["shutdown-failed"] = new(
+            "was not rebooted, because a guest did not shut down in time",
+            "Find out why the guest ignores the shutdown. A VM needs a running QEMU guest agent, or ACPI."),
+        ["no-fallback"] = new(
+            "was not rebooted, because the fallback to its running kernel could not be set up",
+            "Fix what the message names, or turn the fallback off with nannyagent set boot_once false."),
         ["start-stopped-unsupported"] = new(
             "is not a container, and only containers are started for an update", "Try again without the option."),
         ["invalid-job"] = new("has an agent that is too old for this task", "Upgrade the agent."),

@@ -27,6 +27,10 @@ public record PatchOptions
     /// <summary>Whether packages that nothing needs any more are removed.</summary>
     public bool Autoremove { get; init; }
 
+    /// <summary>Whether a node's update removes the kernels that apt no longer needs and that are older than the running one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RemoveOldKernels { get; init; }
+
     /// <summary>Whether a stopped container is started for it and stopped again.</summary>
     public bool StartStopped { get; init; }
 
@@ -96,6 +100,7 @@ public record PatchOptions
         Versions = work.IsOfRelease() ? Versions : plan.Versions, // the pin of its step, which no plan has
         SecurityOnly = SecurityOnly || plan.SecurityOnly,
         Autoremove = Autoremove || plan.Autoremove,
+        RemoveOldKernels = plan.RemoveOldKernels,
         RestartServices = RestartServices || (plan.RestartServices && !RestartsNoService),
         RestartsNoService = RestartsNoService || (plan.RestartsNoService && !RestartServices),
         Protection = Protection ?? plan.Protection,
@@ -107,6 +112,10 @@ public record PatchOptions
         if (job is PatchGuest guest)
         {
             job = guest with { StartStopped = StartStopped, Rehearse = work.IsRehearsal(), PauseHa = PauseHa };
+        }
+        else if (job is PatchHost host)
+        {
+            job = host with { RemovesOldKernels = RemoveOldKernels };
         }
 
         return job with { SecurityOnly = SecurityOnly, Autoremove = Autoremove, Versions = Versions };

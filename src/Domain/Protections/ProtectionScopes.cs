@@ -125,8 +125,14 @@ public static class ProtectionScopes
         }
 
         policy = GuestAgents.WithSnapshot(policy ?? new(), target.Guest, target.Node);
-        var isRepairable = entry.Job is PatchJob { SaveDays: not null } && !target.IsHost;
-        if (!policy.Saves() && policy.Probes is null or [] && !isRepairable)
+        var needsChecks = entry.Job is PatchJob { SaveDays: not null } && !target.IsHost;
+        if (IsCheckedNode(target))
+        {
+            policy = policy.Over(ProbesAlone(operation.RequestedBy, target, scopes, groups).Policy);
+            needsChecks = true;
+        }
+
+        if (!policy.Saves() && policy.Probes is null or [] && !needsChecks)
         {
             return entry;
         }
@@ -175,13 +181,13 @@ public static class ProtectionScopes
     public static Refusal NoGuest(string name) =>
         new(JobCode.NoProtection, $"{name} is not a guest, so it has no snapshots. With if-possible it is probed.");
 
-    /// <summary>The probes around the restart of a guest or machine; null for a host, and for a VM in which none may run.</summary>
+    /// <summary>The health checks around a reboot; null for a node with an older agent, and for a VM in which none may run.</summary>
     public static ProtectionOrder? OfRestart(
         OperationRecord restart, Target target, IReadOnlyDictionary<string, Protection> scopes, IEnumerable<string> groups)
     {
         // The server waits a quarter of an hour for a restart.
         const int MostTries = 10;
-        if (target.IsHost || (target.Guest is { } guest && !GuestAgents.TakesCommands(guest)))
+        if ((target.IsHost && !IsCheckedNode(target)) || (target.Guest is { } guest && !GuestAgents.TakesCommands(guest)))
         {
             return null;
         }
@@ -193,6 +199,8 @@ public static class ProtectionScopes
     /// <summary>The probes of an update that restarts services and has no protection, from those around a restart.</summary>
     public static ProtectionOrder OfRestartedServices(ProtectionOrder ofRestart) =>
         ofRestart with { Policy = ofRestart.Policy with { Probes = null, LookAgainSeconds = 0 }, OnlyRestartedServices = true };
+
+    private static bool IsCheckedNode(Target target) => target is { IsHost: true, Node.Means.ChecksNode: true };
 
     private static string? GuestOf(Target target) => target.Guest?.Id ?? target.Machine?.Vm?.Guest;
 

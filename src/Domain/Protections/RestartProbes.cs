@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
@@ -17,6 +18,10 @@ public sealed record RestartProbes(JobId Cause, NodeName Host, string RequestedB
 {
     private const int Seconds = 3600;
 
+    /// <summary>True when the checks afterwards run a second time, under ids of their own.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRepeat { get; init; }
+
     /// <summary>Names the running guests that Proxmox VE does not start after a restart of their host; null when there is none.</summary>
     public static string? StayStopped(IEnumerable<GuestSeen> guests)
     {
@@ -34,7 +39,7 @@ public sealed record RestartProbes(JobId Cause, NodeName Host, string RequestedB
     public JobId IdBefore(Vmid guest) => Cause.Derive($"probes before {guest}");
 
     /// <summary>The id of the probes afterwards.</summary>
-    public JobId IdAfter(Vmid guest) => Cause.Derive($"probes after {guest}");
+    public JobId IdAfter(Vmid guest) => Cause.Derive(IsRepeat ? $"probes again {guest}" : $"probes after {guest}");
 
     /// <summary>The probes before, ready to be queued.</summary>
     /// <param name="guest">The guest.</param>
@@ -49,7 +54,8 @@ public sealed record RestartProbes(JobId Cause, NodeName Host, string RequestedB
             return entry;
         }
 
-        return entry.Value with { Operation = entry.Value.Operation with { Reason = $"Probes before the restart of {Host}" } };
+        var operation = entry.Value.Operation with { Reason = $"Health checks before the update or reboot of {Host}" };
+        return entry.Value with { Operation = operation };
     }
 
     /// <summary>The probes afterwards. They get the results of those before when they are sent.</summary>
@@ -66,7 +72,7 @@ public sealed record RestartProbes(JobId Cause, NodeName Host, string RequestedB
         {
             Work = WorkKind.Probe,
             Follows = IdBefore(guest),
-            Reason = $"Probes after the restart of {Host}",
+            Reason = $"Health checks after the update or reboot of {Host}",
         };
         return entry.Value with { Operation = operation };
     }

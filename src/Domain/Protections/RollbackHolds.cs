@@ -33,6 +33,12 @@ public static class RollbackHolds
             return OfRevert(by, now);
         }
 
+        // A node has no snapshot that somebody could roll back, so a hold would only be in the way of finishing its update.
+        if (by.IsOfHost)
+        {
+            return null;
+        }
+
         var versions = new Dictionary<string, string>();
         foreach (var update in undone)
         {
@@ -55,7 +61,22 @@ public static class RollbackHolds
             return null;
         }
 
-        return hold with { Cause = HoldCause.RolledBack, Reason = $"Update {task.Follows ?? task.Id} was reverted" };
+        // What was bad for one node must not reach the others.
+        var reason = $"Update {task.Follows ?? task.Id} was reverted{(task.IsOfHost ? ", so it is held on all nodes" : null)}";
+        return hold with { Cause = HoldCause.RolledBack, Reason = reason, IsClusterWide = task.IsOfHost };
+    }
+
+    /// <summary>The cluster's hold for the kernel that a node has fallen back from; null when its reboot did not end that way.</summary>
+    public static ExceptionRecord? OfFailedKernel(OperationRecord reboot, DateTimeOffset now)
+    {
+        if (reboot is not { IsOfHost: true, Evidence.FailedKernel: { } kernel }
+            || KernelHolds.FindMetapackage(kernel) is not var (name, version) || version.Length > PackagePattern.MaxLength)
+        {
+            return null;
+        }
+
+        var hold = Holding(new() { [name] = version }, reboot, [reboot], now)!;
+        return hold with { Reason = $"Kernel {kernel} has failed on {reboot.Node}, so it is held on all nodes", IsClusterWide = true };
     }
 
     /// <summary>The hold for all packages of an update. Agents remember this one: a restored server may lack earlier updates.</summary>
@@ -82,7 +103,7 @@ public static class RollbackHolds
         ExceptionRecord WithoutInstalled(ExceptionRecord hold)
         {
             var isRolledBack = PackageExceptions.FindCause(hold) is HoldCause.RolledBack;
-            if (hold.Versions is not { } versions || !older.Contains(hold.Id.Value) || !isRolledBack)
+            if (hold.Versions is not { } versions || !older.Contains(hold.Id.Value) || !isRolledBack || IsOfOtherNode(hold))
             {
                 return hold;
             }
@@ -90,6 +111,9 @@ public static class RollbackHolds
             var installed = versions.Where(held => held.Value is not "" && !IsOffered(held) && isInstalled(held.Key, held.Value));
             return Without(hold, [.. installed.Select(held => held.Key)]);
         }
+
+        // A node that was updated earlier has these versions all along.
+        bool IsOfOtherNode(ExceptionRecord hold) => hold.IsClusterWide && hold.Target != ExceptionTarget.Of(ended);
 
         // A pin of the machine may ask for an older version than it has.
         bool IsOffered(KeyValuePair<string, string> held) =>

@@ -7,6 +7,7 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 using NannyOrleans.Readers;
 
@@ -14,7 +15,8 @@ namespace NannyOrleans.Domain.Settings;
 
 /// <summary>
 /// One question for all that was found in guests and is not updated: VMs, images and helper scripts, the reboot of the server's own
-/// guest, and reverts. Decides what a yes sets. What a user has set for a guest, a group or all is never asked about, and never changed.
+/// guest, reverts, and the removal of old kernels. Decides what a yes sets. What a user has set for a guest, a group or all is never asked
+/// about, and never changed.
 /// </summary>
 public sealed class Coverage
 {
@@ -23,6 +25,9 @@ public sealed class Coverage
 
     /// <summary>The key of reverts in <see cref="ScheduleBook.Answers"/>.</summary>
     public const string Revert = "revert";
+
+    /// <summary>The key of old kernels in <see cref="ScheduleBook.Answers"/>, and the option of a schedule.</summary>
+    public const string OldKernels = "remove_old_kernels";
 
     private const int MostNamed = 5;
 
@@ -62,6 +67,9 @@ public sealed class Coverage
     /// <summary>The schedules that select the server's own guest but skip its reboot, which a yes allows.</summary>
     public IReadOnlyList<Schedule> SkippingServer { get; }
 
+    /// <summary>The repeating rolling updates that have not decided about old kernels, which a yes has them remove.</summary>
+    public IReadOnlyList<Schedule> KeepingKernels => AnswerTo(OldKernels) is true ? [] : [.. book.Schedules.Where(IsUndecidedOnKernels)];
+
     /// <summary>The protections by scope; null when they don't matter.</summary>
     public IReadOnlyDictionary<string, Protection>? Protections { get; init; }
 
@@ -91,6 +99,11 @@ public sealed class Coverage
                 parts = parts.Append("all machines (revert of bad updates)");
             }
 
+            if (KeepingKernels is not [])
+            {
+                parts = parts.Append("all nodes (removal of old kernels)");
+            }
+
             return Asked is [] ? null : string.Join(", ", parts);
         }
     }
@@ -101,7 +114,8 @@ public sealed class Coverage
         .. sources.Select(source => source.Kind.Name)
             .Concat(vms is [] ? [] : [Vms])
             .Concat(SkippingServer is [] ? [] : [OldCodeRestarts.ServerOption])
-            .Concat(LacksReverts ? [Revert] : []),
+            .Concat(LacksReverts ? [Revert] : [])
+            .Concat(KeepingKernels is [] ? [] : [OldKernels]),
     ];
 
     /// <summary>True when something was found to whose kind nobody has said no.</summary>
@@ -145,6 +159,12 @@ public sealed class Coverage
         {
             yield return "Before each update, the machine downloads or rebuilds the installed versions and keeps them for a few days. If "
                 + "the update breaks a service, that service is restarted, and the packages at fault are reverted without losing data.";
+        }
+
+        foreach (var schedule in KeepingKernels)
+        {
+            yield return $"The schedule {schedule.Name} removes the kernels that apt no longer needs and that are older than the running "
+                + "one.";
         }
 
         foreach (var schedule in SkippingServer)
@@ -212,6 +232,11 @@ public sealed class Coverage
         schedule is { Action: ScheduleAction.PatchGuests, Patch.SecurityOnly: false, IsExploitedOnly: false, Follows: null }
         && schedule.Patch.SourceNames().Contains(SourceName.Packages)
         && OneTime.Parse(schedule.When) is null;
+
+    private static bool IsUndecidedOnKernels(Schedule schedule) =>
+        schedule is { Action: ScheduleAction.Campaign, Campaign.Mode: PatchMode.Apply, IsExploitedOnly: false }
+        && OneTime.Parse(schedule.When) is null
+        && !schedule.Options.Contains($"\"{OldKernels}\":", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsPrivileged(FleetMember member) => member.Target.Guest is { Type: GuestType.Lxc, Seen.Unprivileged: false };
 

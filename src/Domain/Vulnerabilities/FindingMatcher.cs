@@ -51,7 +51,7 @@ public sealed class FindingMatcher(AdvisoryBook? book, AdvisoryData data)
         }
 
         AcceptedRisk[] risks = [.. accepted[null].Concat(accepted[machine.Id]).Where(risk => Counts(risk, hour))];
-        var findings = MachineFindings.Of(machine, Lists, CoverOf, data, risks);
+        var findings = MachineFindings.Of(machine, Lists, CoverOf, data, risks, DateOnly.FromDateTime(hour.UtcDateTime));
         if (!book.IsOn)
         {
             findings = findings.WithoutAdvisories();
@@ -69,7 +69,9 @@ public sealed class FindingMatcher(AdvisoryBook? book, AdvisoryData data)
 
     private void Advance(DateTimeOffset hour)
     {
-        var hasChanged = book!.Accepted.Any(risk => Counts(risk, hour) != Counts(risk, keptHour))
+        // A kernel series counts as unmaintained from a certain day on.
+        var hasChanged = hour.UtcDateTime.Date != keptHour.UtcDateTime.Date
+            || book!.Accepted.Any(risk => Counts(risk, hour) != Counts(risk, keptHour))
             || covers.Any(cover => cover.Value != FeedCoverage.Of(cover.Key, book, hour));
         keptHour = hour;
         if (hasChanged)

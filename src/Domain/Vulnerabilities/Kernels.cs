@@ -44,7 +44,7 @@ internal static class Kernels
     ];
 
     /// <summary>Finds that the kernel that runs gets no more updates; null when it gets them, or when that is not known.</summary>
-    public static UnmaintainedSoftware? Unmaintained(RunningSoftware machine, InstalledCode code)
+    public static UnmaintainedSoftware? Unmaintained(RunningSoftware machine, InstalledCode code, DateOnly today)
     {
         var list = code.Current;
         if (machine is not { HasKernel: true, Kernel: { } release } || list.KernelOffers is [] || HasAdvisories(code))
@@ -63,11 +63,10 @@ internal static class Kernels
         }
 
         var last = list.Changelogs.FirstOrDefault(entry => entry.Source == code.Kernel?.Source && entry.Version == newest)?.Day;
-        var lastOfAll = list.Changelogs.Where(entry => IsOfProxmox(entry.Source)).Max(entry => entry.Day);
-        if (last is { } day && lastOfAll?.DayNumber - day.DayNumber > MostDaysBehind)
+        if (last is { } day && today.DayNumber - day.DayNumber > MostDaysBehind)
         {
             var date = day.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
-            return new(id, reason, $"The last update of its series is from {date}. Start the newest kernel.");
+            return new(id, reason, $"The last update of its series is from {date}. Release any hold or pin, and boot the newest series.");
         }
 
         return null;

@@ -73,10 +73,10 @@ public sealed class MachineFindings
     /// <param name="coverOf">Says who speaks for a system.</param>
     /// <param name="data">The advisories.</param>
     /// <param name="risks">The acceptances that count for it now.</param>
+    /// <param name="today">The day in UTC.</param>
     public static MachineFindings Of(
         RunningSoftware machine, IReadOnlyDictionary<string, PackageList> lists, Func<PackageSystem, FeedCoverage> coverOf,
-        AdvisoryData data,
-        IReadOnlyList<AcceptedRisk> risks)
+        AdvisoryData data, IReadOnlyList<AcceptedRisk> risks, DateOnly today)
     {
         var doubt = machine.WhyUnknown is { } why ? new UnknownReason(DoubtKind.NotChecked, why) : null;
         if (machine.Lists is null || lists.GetValueOrDefault(machine.Lists.Seen[^1].Id) is not { } current)
@@ -123,7 +123,7 @@ public sealed class MachineFindings
 
         var looseKernel = machine.HasKernel && kernel is null ? machine.Kernel : null;
         FindingSet[] open = [.. risks.Count is 0 ? sets : sets.Select(set => data.WithAccepted(set, risks))];
-        var unmaintained = FindUnmaintained(machine, code).DistinctBy(software => software.Id).Select(
+        var unmaintained = FindUnmaintained(machine, code, today).DistinctBy(software => software.Id).Select(
             software => software with { Accepted = risks.Where(risk => risk.Cve == software.Id).MaxBy(risk => risk.Until) });
         return new(code, cover, doubt, open, looseKernel, [.. unmaintained]);
     }
@@ -166,9 +166,9 @@ public sealed class MachineFindings
         bool IsLeftOut(InstalledPackage package) => !isCovered || package.Origin is not PackageOrigin.Distribution;
     }
 
-    private static IEnumerable<UnmaintainedSoftware> FindUnmaintained(RunningSoftware machine, InstalledCode code)
+    private static IEnumerable<UnmaintainedSoftware> FindUnmaintained(RunningSoftware machine, InstalledCode code, DateOnly today)
     {
-        if (Kernels.Unmaintained(machine, code) is { } kernel)
+        if (Kernels.Unmaintained(machine, code, today) is { } kernel)
         {
             yield return kernel;
         }

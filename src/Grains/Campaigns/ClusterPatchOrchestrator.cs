@@ -65,7 +65,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         var seen = order.MayStopCeph() ? await GrainFactory.PictureForTakeDown(Id, order.Nodes, clock) : await Cluster.Picture(pace: null);
         var picture = await Groups.WithWatches(await Groups.Into(seen.Picture));
         var plan = CampaignPlan.Of(order, picture, seen.ServerOn, clock.GetUtcNow());
-        plan = plan with { Nodes = await Task.WhenAll(plan.Nodes.Select(node => WithForecast(order, node, picture))) };
+        plan = plan.WithForecasts(await Task.WhenAll(plan.Nodes.Select(node => WithForecast(order, node, picture))), picture);
         if (order.Guests is GuestsFirst.None)
         {
             return plan;

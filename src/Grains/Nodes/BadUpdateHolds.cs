@@ -20,7 +20,7 @@ internal sealed partial class BadUpdateHolds(IGrainFactory grains, TimeProvider 
     public async Task HoldIfBlamed(OutboxEntry entry, JobReport report)
     {
         var mayBlame = report.Evidence is { RolledBack: true } or { Failed: [_, ..] } or { Repair.Reverted: [_, ..] }
-            || report.Code is JobCode.ProjectRolledBack;
+            or { FailedKernel: not null } || report.Code is JobCode.ProjectRolledBack;
         if (!mayBlame || !report.Outcome.IsFinal())
         {
             return;
@@ -31,6 +31,10 @@ internal sealed partial class BadUpdateHolds(IGrainFactory grains, TimeProvider 
         if (ended.Work is WorkKind.Revert)
         {
             await Hold(RollbackHolds.OfRevert(ended, clock.GetUtcNow()), ended, restoredAs: null);
+        }
+        else if (ended.Work is WorkKind.Restart)
+        {
+            await Hold(RollbackHolds.OfFailedKernel(ended, clock.GetUtcNow()), ended, restoredAs: null);
         }
         else if (ended.Evidence is { } evidence && (evidence.BlamesUpdate() || ended.HasUndoneProject()))
         {

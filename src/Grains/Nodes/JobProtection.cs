@@ -39,7 +39,8 @@ internal sealed class JobProtection(
     private async Task<Job> CompleteOrder(OutboxEntry entry)
     {
         var job = await AddUpdatesOfSameRun(entry);
-        if (job is RebootGuest || (job is RebootHost && key.Cluster.IsMachine))
+        var hasChecks = key.Cluster.IsMachine || Capability.Has(inventory.Latest.Report, Capability.NodeUpdates);
+        if (job is RebootGuest || (job is RebootHost && hasChecks))
         {
             return job with { Protection = await CreateRestartOrder(entry.Operation) };
         }

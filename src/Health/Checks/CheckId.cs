@@ -79,6 +79,24 @@ public enum CheckType
 
     /// <summary>A server completes the first step of the protocol in <see cref="CheckId.Name"/>, such as SMTP or MQTT.</summary>
     Greeting,
+
+    /// <summary>The web interface of a Proxmox VE node answers.</summary>
+    WebInterface,
+
+    /// <summary>A node's storage is active. Without a name: Proxmox VE can list the storages at all.</summary>
+    Storage,
+
+    /// <summary>A network interface is a port of its bridge or bond, and has a link.</summary>
+    NetworkPort,
+
+    /// <summary>A corosync link reaches another node.</summary>
+    CorosyncLink,
+
+    /// <summary>A PCI device has a driver.</summary>
+    PciDriver,
+
+    /// <summary>A device that a guest is given exists.</summary>
+    GuestDevice,
 }
 
 /// <summary>Identifies one health check of a machine. <see cref="CheckText"/> converts it to and from its released name.</summary>
@@ -129,6 +147,10 @@ public sealed record CheckId(CheckType Type, string Name = "", int Port = 0)
     /// <summary>True for a check of the machine's network configuration.</summary>
     public bool IsNetworkState =>
         Type is CheckType.DefaultRoute or CheckType.Forwarding or CheckType.Address or CheckType.Route or CheckType.FirewallChain;
+
+    /// <summary>True for a check that only a Proxmox VE node has.</summary>
+    public bool IsOfNode => Type is CheckType.WebInterface or CheckType.Storage or CheckType.NetworkPort or CheckType.CorosyncLink
+        or CheckType.PciDriver or CheckType.GuestDevice;
 
     /// <summary>The port that a request goes to.</summary>
     public CheckId RequestPort => Type is CheckType.DnsServer or CheckType.DnsLookup ? UdpPort(53) : TcpPort(Port);

@@ -32,6 +32,8 @@ public static class CheckText
         (new(CheckType.Docker), "Docker engine"),
         (new(CheckType.Podman), "Podman"),
         (new(CheckType.DnsServer), "name server"),
+        (new(CheckType.WebInterface), "web interface"),
+        (new(CheckType.Storage), "list of storages"),
     ];
 
     private static readonly (CheckType Type, string Prefix)[] PortPrefixes =
@@ -51,6 +53,11 @@ public static class CheckText
         (CheckType.Address, "address "),
         (CheckType.Route, "route to "),
         (CheckType.FirewallChain, "firewall chain "),
+        (CheckType.Storage, "storage "),
+        (CheckType.NetworkPort, "network port "),
+        (CheckType.CorosyncLink, "corosync link "),
+        (CheckType.PciDriver, "driver of "),
+        (CheckType.GuestDevice, "device "),
     ];
 
     private static readonly (CheckFailure Failure, string Text)[] FixedFailures =
@@ -93,12 +100,8 @@ public static class CheckText
             return $"{portPrefix}{id.Port}";
         }
 
-        if (Array.Find(NamePrefixes, known => known.Type == id.Type).Prefix is { } namePrefix)
-        {
-            return namePrefix + id.Name;
-        }
-
-        return Array.Find(FixedNames, known => known.Id == id).Text ?? id.Name;
+        return Array.Find(FixedNames, known => known.Id == id).Text
+            ?? Array.Find(NamePrefixes, known => known.Type == id.Type).Prefix + id.Name;
     }
 
     /// <summary>Reads the name of a check.</summary>
@@ -200,6 +203,10 @@ public static class CheckText
             (CheckType.Forwarding, _) => $"{id} is off",
             (CheckType.DefaultRoute or CheckType.Address or CheckType.Route, FailureType.Gone) => $"the {id} is gone",
             (CheckType.FirewallChain, FailureType.Gone or FailureType.RulesLost) => $"the {id} has lost rules",
+            (CheckType.WebInterface, FailureType.NoAnswer) => "the web interface stopped answering",
+            (CheckType.Storage or CheckType.NetworkPort or CheckType.CorosyncLink or CheckType.GuestDevice, FailureType.Gone) =>
+                $"{id} is gone",
+            (CheckType.PciDriver, FailureType.Gone) => $"{id.Name} has lost its driver",
             (CheckType.Boot, FailureType.StillStarting) => "the machine has not finished booting",
             (CheckType.Machine, _) => $"the machine does not answer ({failure})",
             _ => $"{id}: {failure}",

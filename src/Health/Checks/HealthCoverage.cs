@@ -34,6 +34,12 @@ public sealed record HealthCoverage(IReadOnlyList<string> Checked, IReadOnlyList
         Add(lines, "Lookups at its DNS server", passed.Select(NameQuery));
         Add(lines, "Network", passed.Select(NameNetworkState));
         Add(lines, "Firewall chains", FindIds(passed, CheckType.FirewallChain).Select(id => id.Name));
+        Add(lines, "Proxmox VE", FindIds(passed, CheckType.WebInterface).Select(id => $"{id}"));
+        Add(lines, "Storages", FindIds(passed, CheckType.Storage).Select(id => id.Name).Where(name => name is not ""));
+        Add(lines, "Bridge and bond ports", FindIds(passed, CheckType.NetworkPort).Select(id => id.Name));
+        Add(lines, "Corosync links", FindIds(passed, CheckType.CorosyncLink).Select(id => id.Name));
+        Add(lines, "Drivers", FindIds(passed, CheckType.PciDriver).Select(id => id.Name));
+        Add(lines, "Devices of guests", FindIds(passed, CheckType.GuestDevice).Select(id => id.Name));
         Add(lines, "Your own checks", FindIds(passed, CheckType.Other).Select(id => id.Name));
         if (FindIds(passed, CheckType.Packages).Any())
         {
@@ -57,6 +63,11 @@ public sealed record HealthCoverage(IReadOnlyList<string> Checked, IReadOnlyList
         var refusing = passed.Where(result => result is { Id.Type: CheckType.Site, Status: >= 400 });
         Add(lines, "Sites that only showed the check an error page", refusing.Select(site => $"{NameSite(site.Id)} ({site.Status})"));
         Add(lines, "Checks that were already failing", results.Where(result => !result.Passed).Select(result => result.Id.ToString()));
+
+        if (FindIds(results, CheckType.Storage).Any())
+        {
+            return [.. lines, "Whether the node's devices and network work correctly under load, and whether stopped guests can start"];
+        }
 
         if (FindIds(passed, CheckType.DnsServer).Any() && !FindIds(passed, CheckType.DnsLookup).Any())
         {

@@ -55,7 +55,7 @@ public sealed class FollowUpComparison(ProtectionOrder order)
     // A check that the owner has configured always has a result, unless they have removed it from the protection.
     private static bool WasRemovedByOwner(Finding finding) =>
         finding.Failure.Type is FailureType.Gone
-        && finding.Id is { IsUnitOrContainer: false, IsPort: false, IsNetworkState: false, Type: not CheckType.Docker };
+        && finding.Id is { IsUnitOrContainer: false, IsPort: false, IsNetworkState: false, IsOfNode: false, Type: not CheckType.Docker };
 
     // A service that would not start again was left running. Only a new start shows that it can, but the owner may also stop it for good.
     private Finding? CheckStart(CheckId id, MachineObservation observed)

@@ -92,6 +92,8 @@ public sealed class HealthComparison(IReadOnlyList<HealthResult> before, Machine
         {
             CheckType.NameResolution => new(id, failure, WeighNameResolution(now, old)),
             CheckType.Podman when old is null => new(id, failure, Weight.Doubt), // it wasn't queried before
+            CheckType.Storage or CheckType.NetworkPort or CheckType.CorosyncLink or CheckType.GuestDevice when old is null => null,
+            CheckType.Storage when hasBooted && id.Name is not "" => new(id, failure, Weight.Starting), // a guest may serve it
             _ => new(id, failure, Weight.Evidence),
         };
     }

@@ -18,6 +18,9 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
     /// <summary>A VM with the QEMU guest agent: a directory with <c>vmlinuz</c>, <c>initrd</c> and <c>disk</c>.</summary>
     private const string GuestAgent = "guest-agent";
 
+    /// <summary>A UEFI disk with two kernels, GRUB and systemd-boot: a directory with <c>disk</c>.</summary>
+    private const string BootLoaders = "boot-loaders";
+
     /// <summary>Debian with Postfix and ntfy, which receive notifications.</summary>
     private const string Receivers = "receivers";
 
@@ -45,6 +48,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         ThinPool,
         Zfs,
         GuestAgent,
+        BootLoaders,
         Receivers,
         Ceph,
         Awks,
@@ -79,6 +83,13 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
             var below = await debian.Ready(BaseRootfs.Release, cancellationToken);
             string[] arguments = [mirror ?? DebianSystem.Mirror(), BaseRootfs.Release];
             return $"{new Layer(cache, below, say).Ready(ThinPool, WithInitramfs(ThinPool), arguments)}/own";
+        }
+
+        if (name is BootLoaders)
+        {
+            var below = await debian.Ready(BaseRootfs.Release, cancellationToken);
+            string[] arguments = [mirror ?? DebianSystem.Mirror(), BaseRootfs.Release];
+            return $"{new Layer(cache, below, say).Ready(BootLoaders, Resource.Text("layer/boot-loaders.sh"), arguments)}/own";
         }
 
         if (name is Zfs)

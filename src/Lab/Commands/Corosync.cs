@@ -50,6 +50,22 @@ internal sealed class Corosync(LabHost host)
         return new Answer.Ends(host.IsQuorate ? 0 : NotQuorate, Status(letters.Contains('H', StringComparison.Ordinal), names: !letters.Contains('i', StringComparison.Ordinal)));
     }
 
+    /// <summary>`corosync-cfgtool -s`, with the one link that a lab has.</summary>
+    public Answer ShowLinks()
+    {
+        if (!host.Plan.IsClustered || !host.State.HasCorosync)
+        {
+            return Answer.Dies(1, "Could not initialize corosync configuration API error 2");
+        }
+
+        var nodes = host.All.Select(other => $"\t\tnodeid: {IdOf(other.Name),10}:\t{DescribeLink(other)}\n");
+        var address = host.Plan.Hosts.Single(planned => planned.Name == host.Name).Ip;
+        return Answer.Says(
+            $"Local node ID {IdOf(host.Name)}, transport knet\nLINK ID 0 udp\n\taddr\t= {address}\n\tstatus:\n{string.Concat(nodes)}");
+
+        string DescribeLink(HostState other) => other.Name == host.Name ? "localhost" : Here.Contains(other) ? "connected" : "disconnected";
+    }
+
     /// <summary>The members this host sees, itself among them.</summary>
     private IEnumerable<HostState> Here => host.All.Where(h => Cluster.Membership.Together(host.State, h));
 

@@ -90,6 +90,7 @@ internal static class PveCommand
             return host.State.IsOn ? new Corosync(host).QuorumTool(words) : host.Unusable()!;
         }
 
+        if (program is "corosync-cfgtool") { return new Corosync(host).ShowLinks(); }
         if (program is "system" && host.Plan.IsSimulated)
         {
             new Hosts.SimulatedHostSystem(host.Directory, host.Plan.Hosts.Single(planned => planned.Name == host.Name)).Publish();
@@ -119,6 +120,7 @@ internal static class PveCommand
         {
             "pve8to9" => new Pve8to9(host).Run(words),
             "pvecm" => new Corosync(host).Pvecm(words),
+            "pvenode" => new Pvenode(host).Run(words, (ofGuest, command) => OfGuests(host, ofGuest, command)),
             "pvesm" => new Pvesm(host).Run(words),
             "pveam" => new Templates(host).Pveam(words),
             "lvs" => new ThinPools(host).List(words),

@@ -28,11 +28,31 @@ internal sealed class Systemctl(LabHost host)
                 if (action is not "start") { ceph.Stop([daemon], isClean: action is not "kill"); }
                 if (action is "start" or "restart") { ceph.Start(daemon); }
                 return new Answer.Ends(0);
+            case ["show", ..]:
+                return Answer.Says(string.Concat(Always.Select(Show)));
             case ["list-jobs"]:
-                return Answer.Says("No jobs running.\n");
+                return Answer.Says(
+                    host.State.OnbootDone ? "No jobs running.\n" : "JOB UNIT TYPE STATE\n1 pve-guests.service start running\n");
             default:
                 return Answer.Dies(1, $"nanny-lab: `systemctl {string.Join(' ', words)}` is not in this lab");
         }
+    }
+
+    // A file in the host's /var/lib/lab-faults breaks a service: NAME always, and NAME@KERNEL only under that kernel.
+    private bool HasFailed(string name) =>
+        File.Exists($"{host.Directory.Host(host.Name)}/var/lib/lab-faults/{name}")
+        || File.Exists($"{host.Directory.Host(host.Name)}/var/lib/lab-faults/{name}@{Kernel}");
+
+    private string Kernel => File.ReadAllText($"{host.Directory.Host(host.Name)}/proc/sys/kernel/osrelease").Trim();
+
+    private string Show(string name)
+    {
+        var state = HasFailed(name) ? "failed\nSubState=failed\nResult=exit-code"
+            : IsActive(name) ? "active\nSubState=running\nResult=success"
+            : "inactive\nSubState=dead\nResult=success";
+        var invocation = HasFailed(name) ? "0badc0de" : host.State.BootId[..8];
+        return $"Id={name}.service\nType=simple\nActiveState={state}\nUnitFileState=enabled\nLoadState=loaded\nNRestarts=0\nMainPID=0\n"
+            + $"InvocationID={invocation}\n\n";
     }
 
     private bool IsActive(string unit)
@@ -42,7 +62,7 @@ internal sealed class Systemctl(LabHost host)
         {
             "pve-cluster" => host.State.HasPmxcfs,
             "corosync" => host.Plan.IsClustered && host.State.HasCorosync,
-            _ => CephDaemonOf(unit) is { } daemon ? ceph.IsRunning(daemon) : Always.Contains(name),
+            _ => CephDaemonOf(unit) is { } daemon ? ceph.IsRunning(daemon) : Always.Contains(name) && !HasFailed(name),
         };
     }
 

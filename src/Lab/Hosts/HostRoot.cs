@@ -12,6 +12,7 @@ internal static class HostRoot
     [
         "sbin/pct", "sbin/qm", "sbin/ha-manager", "sbin/corosync-quorumtool", "bin/pveversion", "bin/pvesh", "bin/pvecm", "bin/systemctl", "bin/ceph",
         "bin/vzdump", "sbin/pvesm", "sbin/qmrestore", "sbin/proxmox-boot-tool", "sbin/lvs", "sbin/lvcreate", "bin/pveam",
+        "bin/pvenode", "sbin/corosync-cfgtool",
     ];
 
     /// <summary>Makes or renews all files of a host that do not depend on its state.</summary>

@@ -251,12 +251,17 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
         // Its LRM says so first: HA freezes what is there, and takes no stopped guest for one that failed.
         Change(plan, host => host.Name == name ? host with { IsRestarting = true } : host);
         var guests = new PlacedGuests(directory, plan);
-        Parallel.ForEach(guests.Running().Where(vmid => guests.On(name, vmid) is { Kind: "lxc" }), AFewAtOnce, vmid =>
+        var running = guests.Running().Select(vmid => guests.On(name, vmid)).OfType<PlacedGuest>();
+        foreach (var wave in Enumerable.Reverse(StartupOrder.Group(running)))
         {
-            // What pve-guests gives each, before it kills.
-            if (!guests.Containers.Shutdown(vmid, TimeSpan.FromSeconds(180))) { guests.Containers.Kill(vmid); }
-        });
-        foreach (var vmid in guests.Machines.Running().Where(vmid => guests.On(name, vmid) is { Kind: "qemu" })) { guests.Machines.Kill(vmid); }
+            Parallel.ForEach(wave, AFewAtOnce, guest =>
+            {
+                // What pve-guests gives each, before it kills.
+                var timeout = TimeSpan.FromSeconds(StartupOrder.Read(guest, "down") ?? 180);
+                if (guest.Kind is "qemu" || !guests.Containers.Shutdown(guest.Vmid, timeout)) { guests.Kill(guest.Vmid); }
+            });
+        }
+
         new HostSystems(directory, plan).Kill(name);
         new CephServices(directory, plan).ShutDown(name);
         var way = RebootWay.Read(directory, name);
@@ -481,7 +486,16 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
         var managed = plan.IsClustered ? new HaOnDisk(directory, plan, hosts).World().Resources.Select(r => r.Vmid).ToHashSet() : [];
         // Not only those of the plan: a clone starts too, with the `onboot` that it has inherited.
         var vmids = due.SelectMany(host => ClusterFiles.GuestFiles(directory.EtcPve(host))).Select(file => file.Vmid).Distinct().Order();
-        StartAll(plan, vmids.Where(vmid => !managed.Contains(vmid) && due.Any(host => guests.On(host, vmid) is { } g && g.Conf["onboot"] is "1" && g.Conf["lock"] is null)));
+        var onboot = vmids.Except(managed).SelectMany(vmid => due.Select(host => guests.On(host, vmid))).OfType<PlacedGuest>()
+            .Where(guest => guest.Conf["onboot"] is "1" && guest.Conf["lock"] is null);
+        foreach (var wave in StartupOrder.Group(onboot))
+        {
+            // A guest that fails to start keeps no other from starting.
+            try { StartAll(plan, wave.Select(guest => guest.Vmid)); }
+            catch (LabFailure failure) { say(failure.Message); }
+            Array.ForEach(wave, StartupOrder.WaitAfterStart);
+        }
+
         Change(plan, host => due.Contains(host.Name) ? host with { OnbootDone = true } : host);
     }
 

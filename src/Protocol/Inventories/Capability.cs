@@ -69,6 +69,9 @@ public static class Capability
     /// <summary>Reverting packages and images in place, and refusing a rollback that would discard data.</summary>
     public const string Reverts = "reverts";
 
+    /// <summary>Running a node's reboot from its own journal, undoing a drain by a deadline, and checking the node's health.</summary>
+    public const string NodeUpdates = "node-updates";
+
     /// <summary>The most names in one list.</summary>
     public const int MaxCount = 200;
 
@@ -77,6 +80,7 @@ public static class Capability
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
         Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes, CephDaemons, ClientChecks, Reverts,
+        NodeUpdates,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

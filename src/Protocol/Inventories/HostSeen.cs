@@ -29,6 +29,14 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? KernelPinnedOnce { get; init; }
 
+    /// <summary>Why <see cref="KernelNewest"/> would not work, in whole sentences; null when nothing is known against it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KernelProblem { get; init; }
+
+    /// <summary>The kernel from which this node has fallen back, while the previous one is still pinned for that; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? FailedKernel { get; init; }
+
     /// <summary>Whether a reboot is needed. <see cref="RebootReason"/> says why.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? RebootRequired { get; init; }
@@ -166,7 +174,11 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<RepositoryGap>? RepositoryGaps { get; init; }
 
-    internal bool HasGaps() => (GuestTasks?.Any(one => one is null) ?? false) || OldCode?.HasGaps() is true
+    /// <summary>What a rolling update has changed on this node and not undone; null for nothing, and from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DrainSeen? Drain { get; init; }
+
+    internal bool HasGaps() => (GuestTasks?.Any(one => one is null) ?? false) || OldCode?.HasGaps() is true || Drain?.HasGaps() is true
         || (ZfsPools?.Values.Any(state => state is null) ?? false)
         || OldCephDaemons?.Count > OldCode.MaxNames || OldCephDaemons?.All(CephDaemon.IsName) is false
         || (RepositoryGaps?.Any(gap => gap is not { Code: not null, Message: not null }) ?? false)

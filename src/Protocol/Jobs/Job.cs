@@ -37,9 +37,16 @@ public abstract record Job(JobId Id, int TimeoutSeconds)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? StartBy { get; init; }
 
-    /// <summary>The campaign it is part of, for the agent's log alone; null when it is part of none.</summary>
+    /// <summary>The campaign it is part of; null when it is part of none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Campaign { get; init; }
+
+    /// <summary>
+    /// For a step of a drain: how long the agent waits for the next step before it undoes the drain itself. Null means never, as for a
+    /// node that is drained for manual work. An older agent ignores it.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? UndoAfterSeconds { get; init; }
 
     /// <summary>The protection of an update, or of a job around one. With it a diagnosis runs the probes instead of its checks.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -251,7 +258,12 @@ public sealed record PatchGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, PatchMo
 /// <param name="Exclusions">Packages to leave as they are: valid <see cref="PackagePattern"/>s.</param>
 /// <param name="Script">The script to run.</param>
 public sealed record PatchHost(JobId Id, int TimeoutSeconds, PatchMode Mode, IReadOnlyList<string> Exclusions, ScriptReference Script)
-    : PatchJob(Id, TimeoutSeconds, Mode, Exclusions, Script);
+    : PatchJob(Id, TimeoutSeconds, Mode, Exclusions, Script)
+{
+    /// <summary>Also remove the kernels that apt no longer needs and that are older than the running one. Older agents don't.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RemovesOldKernels { get; init; }
+}
 
 /// <summary>
 /// Patches a VM through its QEMU guest agent, by <c>qm guest exec</c>. Never the usual way: an agent inside the VM is. Only for guests
@@ -300,6 +312,14 @@ public sealed record RebootHost(JobId Id, int TimeoutSeconds) : Job(Id, TimeoutS
     /// <summary>Whether a person insists: then the tasks of a Backup Server do not keep it from being restarted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Forced { get; init; }
+
+    /// <summary>The boot that this reboot ends. Under any other boot id it has already happened. An older agent ignores it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? EndsBoot { get; init; }
+
+    /// <summary>What the agent does around a rolling update's reboot. It needs <see cref="Inventories.Capability.NodeUpdates"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RebootPlan? Plan { get; init; }
 }
 
 /// <summary>Finds out why a guest or the machine itself could not be patched: read-only checks, answered with a <see cref="Diagnosis"/>.</summary>

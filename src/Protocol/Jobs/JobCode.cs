@@ -108,6 +108,12 @@ public static class JobCode
     /// <summary>The machine was restarted and runs another kernel than the one it should.</summary>
     public const string WrongKernel = "wrong-kernel";
 
+    /// <summary>A node's reboot was called off because its guests did not shut down in time. They were started again.</summary>
+    public const string ShutdownFailed = "shutdown-failed";
+
+    /// <summary>A node was not rebooted, because <c>boot_once</c> is on and the fallback to its kernel could not be set up.</summary>
+    public const string NoFallback = "no-fallback";
+
     /// <summary>The required snapshot, backup or probes could not be had, so nothing was installed.</summary>
     public const string NoProtection = "no-protection";
 
@@ -164,4 +170,9 @@ public static class JobCode
 
     /// <summary>True for the code of a bad update that was rolled back or reverted, so that nothing is down because of it.</summary>
     public static bool IsUndone(string? code) => code is RolledBack or Reverted;
+
+    /// <summary>True for the message of a Proxmox VE command that has failed at another task's lock, and so has changed nothing.</summary>
+    public static bool IsLockRefusal(string problem) => problem.Contains(" is locked (", StringComparison.Ordinal)
+        || problem.Contains("can't lock file", StringComparison.Ordinal)
+        || problem.Contains("Failed to obtain guest migration lock", StringComparison.Ordinal);
 }

@@ -27,6 +27,7 @@ public static class WatchOnly
     private static Job WithoutPermissions(Job job) => job switch
     {
         PatchGuest guest => guest with { AllowsCommands = false, StartStopped = false },
+        PatchHost host => host with { AllowsCommands = false, RemovesOldKernels = false },
         PatchJob patch => patch with { AllowsCommands = false },
         _ => job,
     };

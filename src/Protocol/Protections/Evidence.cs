@@ -77,6 +77,10 @@ public sealed record Evidence
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Vmid? RestoredAs { get; init; }
 
+    /// <summary>The kernel that a node has booted once and then fallen back from.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? FailedKernel { get; init; }
+
     /// <summary>Adds how the rollback went.</summary>
     public Evidence After(Evidence back) =>
         this with { RolledBack = back.RolledBack, NoRollback = back.NoRollback, StillFailing = back.StillFailing, Backup = back.Backup };
@@ -89,7 +93,7 @@ public sealed record Evidence
 
     /// <summary>True when no part is missing or too long. An agent may say anything.</summary>
     public bool IsSound() => new[] { Snapshot, Backup }.All(point => point is null || RestorePoint.IsSound(point))
-        && new[] { Unprotected, NoRollback }.All(text => text is not { Length: > 4000 })
+        && new[] { Unprotected, NoRollback, FailedKernel }.All(text => text is not { Length: > 4000 })
         && new[] { Before ?? [], Failed ?? [], StillFailing ?? [] }.All(list => list.Count <= MaxProbes && list.All(IsSound))
         && (RemovedBackups ?? []) is { Count: <= MaxRemovedBackups } removed && removed.All(volume => volume is { Length: <= 500 })
         && Repair?.IsSound() is not false

@@ -22,11 +22,12 @@ public static class NewerSettings
         _ => null,
     };
 
-    /// <summary>Asks the gate for a rolling update with <c>remove_snapshots</c>, <c>accept_warnings</c> or <c>restart_ceph</c>.</summary>
+    /// <summary>Asks the gate for a rolling update with an option that an older silo would drop.</summary>
     public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, CampaignOrder? order) => order switch
     {
         { RemoveSnapshots: true } => await grains.RefusedByOlderRelease("Setting remove_snapshots"),
         { AcceptWarnings: not null } => await grains.RefusedByOlderRelease("Setting accept_warnings"),
+        { RemoveOldKernels: true } => await grains.RefusedByOlderRelease("Setting remove_old_kernels"),
         { RestartCeph: true } => await grains.RefusedByOlderRelease("Setting restart_ceph"),
         _ => null,
     };

@@ -107,6 +107,9 @@ public sealed class RouteTests
     [Theory]
     [InlineData("ct: 100\n", "node-affinity: home\n\tnodes pve1,pve2:3\n\tresources vm:7,ct:100\n\tstrict 1\n", "", "pve3: HA's rules keep it on pve1, pve2")]
     [InlineData("ct: 100\n", "node-affinity: home\n\tnodes pve1\n\tresources ct:100\n", "", "")] // a wish
+    [InlineData(
+        "ct: 100\n", "node-affinity: away\n\tnodes pve2\n\tresources ct:100\n\tstrict 1\n\taffinity negative\n", "",
+        "pve2: HA's rules keep it away from pve2")]
     [InlineData("ct: 100\n", "node-affinity: home\n\tnodes pve1\n\tresources ct:100\n\tstrict 1\n\tdisable 1\n", "", "")]
     [InlineData("ct: 100\n\tgroup g\n", "", "group: g\n\tnodes pve1\n\trestricted 1\n", "pve2: HA's rules keep it on pve1 | pve3: HA's rules keep it on pve1")] // before PVE 9
     [InlineData("ct: 100\n\tgroup g\n\tstate ignored\n", "", "group: g\n\tnodes pve1\n\trestricted 1\n", "")]

@@ -65,13 +65,14 @@ public abstract class EmulatedSystem(string name) : IAsyncLifetime
         directory = Directory.CreateTempSubdirectory("nannyagent-qemu-").FullName;
         await File.WriteAllTextAsync(Program, Client);
         File.SetUnixFileMode(Program, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        await Cli.Wrap("sh").WithArguments(["-ec", "mkfifo port.in port.out; truncate -s 40G disk"]).WithWorkingDirectory(directory)
-            .ExecuteAsync();
+        await Cli.Wrap("sh").WithArguments(["-ec", $"mkfifo port.in port.out; {DiskCommand(system.Trim())}"])
+            .WithWorkingDirectory(directory).ExecuteAsync();
+
+        // QEMU 7.2 can corrupt the flags when it emulates cmpxchg16b.
         string[] arguments =
         [
-            "-accel", "tcg", "-nodefaults", "-nic", "none", "-display", "none", .. Hardware(system.Trim()),
-            "-kernel", $"{system.Trim()}/vmlinuz", "-initrd", $"{system.Trim()}/initrd", "-append", "console=ttyS0 quiet panic=-1",
-            "-serial", "file:console", "-serial", "pipe:port",
+            "-accel", "tcg", "-cpu", "qemu64,-cx16", "-nodefaults", "-nic", "none", "-display", "none", .. Hardware(system.Trim()),
+            .. Boot(system.Trim()), "-serial", "file:console", "-serial", "pipe:port",
         ];
         qemu = Process.Start(new ProcessStartInfo(Qemu, arguments) { WorkingDirectory = directory })!;
         await Booted();
@@ -105,6 +106,13 @@ public abstract class EmulatedSystem(string name) : IAsyncLifetime
 
     /// <summary>QEMU's arguments for memory, disks and devices.</summary>
     protected abstract string[] Hardware(string system);
+
+    /// <summary>The line of shell that creates its disks.</summary>
+    protected virtual string DiskCommand(string system) => "truncate -s 40G disk";
+
+    /// <summary>QEMU's arguments for what it boots.</summary>
+    protected virtual string[] Boot(string system) =>
+        ["-kernel", $"{system}/vmlinuz", "-initrd", $"{system}/initrd", "-append", "console=ttyS0 quiet panic=-1"];
 
     /// <summary>What is done once it has booted.</summary>
     protected abstract Task Prepare();

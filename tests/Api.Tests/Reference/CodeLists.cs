@@ -217,6 +217,9 @@ internal static class CodeLists
             ["boot-partitions"] = new(
                 "The host's boot partitions have room.",
                 "Make room, or name `boot-partitions` in `accept_warnings`."),
+            ["kernel"] = new(
+                "The next kernel has its initrd and the out-of-tree modules in use, has failed on no other node, and dpkg has finished.",
+                "Run the command that the message names, or name `kernel` in `accept_warnings`."),
             ["tasks"] = new(
                 "No backup, migration or replication runs on the host. Before its guests leave, none of their backup jobs is due within "
                 + "15 minutes. A job that runs again within two hours does not count."),
@@ -258,6 +261,7 @@ internal static class CodeLists
             .. Sources.Find("Domain/Campaigns/*.cs", @"const string \w*Gate = ""([a-z-]+)"";"),
             .. Sources.Find("Domain/Campaigns/*Gates.cs", Constant),
             AcceptedWarnings.BootPartitions,
+            AcceptedWarnings.Kernel,
         ],
     };
 

@@ -57,6 +57,13 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["a node's OSD runs old code, and something goes wrong"] = new(1) { Faults = 2, Osds = CephUpdate.OldCode, SkipsHosts = true },
         ["a guest is refused by one node and goes to the other"] = Outside with { Ceph = true, Refused = 2 },
         ["HA cannot move a guest: its node is not taken down"] = Bound with { Faults = 1 },
+        ["a new and a released agent, and a guest that is shut down"] =
+            new(2) { Device = 1, NewAgents = 1, Guest = true, Order = Away.Order with { Drain = DrainPolicy.ShutDown } },
+        ["new agents with HA and Ceph undo their drain"] = new(2) { Device = 1, NewAgents = 3, Ha = true, Ceph = true },
+        ["a new agent undoes its drain, or its OSD comes back late"] = new(1) { Faults = 2, NewAgents = 1, Osds = CephUpdate.Reboot },
+        ["a guest does not return to a broken node"] = Outside with { Faults = 1, NewAgents = 7, Answers = false },
+        ["new agents, and a failed node is left out"] =
+            new(2) { Device = 1, NewAgents = 3, Order = Plain with { OnFailure = FailurePolicy.SkipNode } },
         ["four nodes"] = new(4) { Faults = 1 },
         ["a guest that HA ignores may go to one node, which refuses it"] = Outside with { Ha = true, Barred = 2, Refused = 4 },
         ["HA takes a guest away and brings it home in its own time"] = Away,
@@ -67,6 +74,8 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
     {
         ["a host alone"] = new(1) { Faults = 1, Guest = true, SkipsHosts = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
         ["two nodes and a quorum device"] = new(2) { Faults = 1, Device = 1 },
+        ["a host alone with a new agent"] = new(1) { NewAgents = 1, Guest = true },
+        ["a lock refuses a migration"] = Outside with { Locks = 1, Answers = false, Order = Plain with { Nodes = [Model.Name(0)] } },
         ["three nodes"] = new(3) { Faults = 1 },
         ["two nodes of which one is enough"] = new(2) { Faults = 0, TwoNode = true, Guest = true, Answers = true },
         ["OSDs come back late"] = new(2) { Faults = 0, Device = 1, Osds = CephUpdate.Reboot },

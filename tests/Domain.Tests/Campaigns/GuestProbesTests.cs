@@ -9,6 +9,8 @@ namespace NannyOrleans.Domain.Tests.Campaigns;
 /// <summary>When a campaign probes the guests that it stops, and what it makes of the results.</summary>
 public sealed class GuestProbesTests
 {
+    private const string Failed = "Health checks have failed in 101 guest-101 and 103 guest-103.";
+
     private static readonly ClusterPicture Home = Seen.Cluster(1, 1, 1)
         .Answering("pve1", Seen.Guest(101).Barred(), Seen.Guest(102).Barred(), Seen.Guest(103, type: GuestType.Qemu).Barred());
 
@@ -35,31 +37,71 @@ public sealed class GuestProbesTests
         Assert.Equal(ProbingStage.Before, Looked(Taken(Looked(Ready(), 0), Well, 0), 20).Probing!.Stage);
 
     [Fact]
+    public void What_the_installation_has_broken_does_not_become_normal_while_the_reboot_waits()
+    {
+        var campaign = Taken(Looked(Ready(), 0), Well, 0);
+        campaign = campaign with { Nodes = [campaign.Nodes[0] with { PatchedAt = Some.Noon.AddMinutes(1) }, campaign.Nodes[1]] };
+
+        campaign = Looked(campaign, 20);
+
+        Assert.Equal(ProbingStage.After, campaign.Probing!.Stage);
+        Assert.Equal(CampaignStatus.Halted, Looked(Taken(campaign, Worse, 21), 21).Status);
+        Assert.Equal(ProbingStage.Before, Looked(Taken(campaign, Well, 21), 21).Probing!.Stage);
+    }
+
+    [Fact]
     public void A_campaign_of_the_release_before_probes_nothing() =>
         Assert.Equal(NodeStep.Drain, Looked(Ready() with { Probing = null }, 0).Current!.Step);
 
     [Fact]
-    public void Only_stopped_guests_are_judged_and_one_that_could_not_be_probed_is_named()
+    public void Migrated_VMs_are_judged_too_and_one_that_could_not_be_probed_is_named()
     {
         var campaign = Looked(Coming(), 0);
-        Assert.Equal([101], campaign.Probing!.Guests.Select(guest => guest.Vmid.Value));
+        Assert.Equal([101, 103], campaign.Probing!.Guests.Select(guest => guest.Vmid.Value));
         Assert.Contains("It is not known whether all works in 102 guest-102. Too old.", campaign.News.Select(news => news.Text));
         Assert.Equal(NodeStep.Settle, Looked(Taken(campaign, Pending, 5), 5).Nodes[0].Step);
         Assert.Equal(NodeStep.Done, Looked(Taken(campaign, Pending, 12), 12).Nodes[0].Step);
     }
 
     [Theory]
-    [InlineData(null, CampaignStatus.Running)]
-    [InlineData(2, CampaignStatus.Running)]
-    [InlineData(1, CampaignStatus.Halted)]
-    public void A_guest_that_is_worse_is_named_and_halts_only_for_its_group(int? stopAfter, CampaignStatus status)
+    [InlineData(FailurePolicy.Stop, null, CampaignStatus.Halted)]
+    [InlineData(FailurePolicy.SkipNode, null, CampaignStatus.Running)]
+    [InlineData(FailurePolicy.SkipNode, 3, CampaignStatus.Running)]
+    [InlineData(FailurePolicy.SkipNode, 2, CampaignStatus.Halted)]
+    public void A_broken_guest_halts_before_the_next_node_unless_the_order_says_to_go_on(
+        FailurePolicy policy, int? stopAfter, CampaignStatus status)
     {
-        var campaign = Looked(Taken(Looked(Coming(), 0), Worse, 2, new Group("db") { StopAfterFailures = stopAfter }), 2);
-        Assert.Equal((status, "Worse after the restart: 101 guest-101."), (campaign.Status, campaign.Nodes[0].Note));
+        var coming = Coming() with { Order = new(PatchMode.Apply, "admin") { OnFailure = policy } };
+        var campaign = Looked(Taken(Looked(coming, 0), Worse, 2, new Group("db") { StopAfterFailures = stopAfter }), 2);
+        Assert.Equal((status, Failed), (campaign.Status, campaign.Nodes[0].Note));
+        Assert.Equal(policy is FailurePolicy.Stop, campaign.Harm is not null);
         Assert.Contains("101 guest-101: Apache waits.", campaign.News.Select(news => news.Text));
 
         var resumed = Looked(CampaignMachine.Resume(campaign, "admin", null, Some.Noon.AddMinutes(3)).Value!, 3);
-        Assert.Equal(NodeStep.Done, resumed.Nodes[0].Step);
+        Assert.Equal((NodeStep.Done, null), (resumed.Nodes[0].Step, resumed.Harm));
+    }
+
+    [Fact]
+    public void A_service_that_waits_for_its_passphrase_is_no_harm()
+    {
+        var waiting = Worse with { Evidence = new() { StillFailing = [new("unit tls.service", "it waits for a password or passphrase")] } };
+
+        var campaign = Looked(Taken(Looked(Coming(), 0), waiting, 2), 2);
+
+        Assert.Equal((NodeStep.Done, Failed, null), (campaign.Nodes[0].Step, campaign.Nodes[0].Note, campaign.Harm));
+    }
+
+    [Fact]
+    public void The_guests_of_a_canary_are_checked_again_when_its_watch_ends_and_halt_whatever_the_order_says()
+    {
+        var order = new CampaignOrder(PatchMode.Apply, "admin") { Canary = Some.Pve1, OnFailure = FailurePolicy.SkipNode };
+        var campaign = Looked(Taken(Looked(Coming() with { Order = order }, 0), Well, 2), 59);
+        Assert.Null(GuestProbes.Due(campaign));
+
+        campaign = Looked(campaign, 61);
+        Assert.True(GuestProbes.Due(campaign)!.IsRepeat);
+        Assert.Equal(CampaignStatus.Halted, Looked(Taken(campaign, Worse, 62), 62).Status);
+        Assert.Equal(NodeStep.Done, Looked(Taken(campaign, Well, 62), 62).Nodes[0].Step);
     }
 
     [Fact]
@@ -68,7 +110,7 @@ public sealed class GuestProbesTests
         var campaign = Looked(CampaignMachine.Abort(Coming(), "admin", Some.Noon).Value!, 0);
         Assert.True(campaign.IsOver);
         Assert.NotNull(GuestProbes.Due(campaign));
-        Assert.EndsWith("Worse after the restart: 101 guest-101.", Taken(campaign, Worse, 1).Nodes[0].Note);
+        Assert.EndsWith(Failed, Taken(campaign, Worse, 1).Nodes[0].Note);
     }
 
     private static CampaignState Ready() => new()

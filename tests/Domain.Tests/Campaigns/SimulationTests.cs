@@ -73,6 +73,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             world.Campaign.Current is { Step: NodeStep.Settle }
                 || world.Campaign.Status is CampaignStatus.Aborting
                 || world.IsBound, // HA tries for ever, or an agent is too old to have HA stop it
+        "the agent's time passes" => false,
         _ => true,
     };
 
@@ -104,6 +105,8 @@ public sealed class SimulationTests(ITestOutputHelper output)
                 ApproveReboots = chance.Next(4) is 0,
                 Canary = chance.Next(4) is 0 ? Model.Name(nodes - 1) : null,
             },
+            NewAgents = chance.Next(2) is 0 ? -1 : chance.Next(),
+            Locks = chance.Next(3),
         };
     }
 }

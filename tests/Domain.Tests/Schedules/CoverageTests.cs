@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 using static NannyOrleans.Domain.Tests.Some;
 
@@ -38,6 +39,18 @@ public sealed class CoverageTests
         Assert.Equal(["packages", "compose", "application"], Assert.Single(coverage.SchedulesOfYes()).Sources);
         Assert.Matches("as root in Linux VMs.*db.*Docker Hub.*shop.*as root in kuma.*GitHub", string.Join(' ', coverage.Allows()));
         Assert.Equal(["pve1"], coverage.AgentsWithoutCommands());
+    }
+
+    [Theory]
+    [InlineData("{}", null, true)]
+    [InlineData("{}", false, false)]
+    [InlineData("""{"remove_old_kernels":false}""", null, false)]
+    public void The_removal_of_old_kernels_is_offered_until_somebody_decides(string options, bool? answer, bool isOpen)
+    {
+        var hosts = Scheduled.Daily with { Action = ScheduleAction.Campaign, Campaign = new(PatchMode.Apply, "admin"), Options = options };
+        var answers = answer is { } given ? new Dictionary<string, bool> { [Coverage.OldKernels] = given } : null;
+
+        Assert.Equal(isOpen, new Coverage([], null, new() { Schedules = [hosts], Answers = answers }).IsOpen);
     }
 
     [Theory]

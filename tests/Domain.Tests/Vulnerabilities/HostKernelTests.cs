@@ -243,6 +243,18 @@ public sealed class HostKernelTests
         Assert.Equal(state, Judged().State);
     }
 
+    [Fact]
+    public void A_held_series_stops_being_green_although_no_newer_one_is_installed()
+    {
+        Run("6.14.11-9");
+        Change(list => list with { KernelOffers = [new("6.14", "6.14.11-9")] });
+        var matcher = Matcher();
+        var lastFix = new DateTimeOffset(lists[^1].Changelogs.Max(entry => entry.Day)!.Value, default, TimeSpan.Zero);
+
+        Assert.Null(matcher.Of(machine, lastFix.AddDays(180)).Counts.Unmaintained);
+        Assert.NotNull(matcher.Of(machine, lastFix.AddDays(181)).Counts.Unmaintained);
+    }
+
     [Theory]
     [InlineData(true, "6.9.0-060900-generic", FacetState.NeedsWork)]
     [InlineData(true, "6.10.3-own", FacetState.NeedsWork)] // in no package

@@ -60,6 +60,39 @@ internal static class Laws
         }
     }
 
+    /// <summary>No guest depends on the server for its start where the agent can see to that, and harm reaches nothing else.</summary>
+    public static void MayLeaveToAgent(World world, CampaignWork work, RebootPlan? plan)
+    {
+        var node = World.Index(work.Via);
+        var isAgents = NewAgents.IsAt(world, node) && !world.Model.Order.ByHand;
+        if (work.Kind is NodeWork.Reboot && isAgents != plan is not null)
+        {
+            throw new BrokenLaw($"The reboot of {work.Via} does not suit its agent.");
+        }
+
+        var stays = world is { Model.Guest: true, IsHas: false, GuestRuns: true } && world.GuestAt == node;
+        var isForgotten = plan is { Guests.Count: 0 } && world.Faults == world.Model.Faults;
+        if (isAgents && stays && (work.Kind is NodeWork.StopGuest || isForgotten))
+        {
+            throw new BrokenLaw("The guest would stay off if the server did not come back.");
+        }
+
+        var isShutDown = world.Campaign.Current!.Guests?.Any(move => move.Way is GuestWay.ShutDown) is true;
+        var couldMove = world.Model is { Faults: 0, Barred: 0, Refused: 0, Order.Drain: DrainPolicy.Migrate, HaGuest: HaGuest.None };
+        if (isShutDown && couldMove && world.LocksMet > 0)
+        {
+            throw new BrokenLaw("A lock has turned a migration into a shutdown.");
+        }
+
+        var spreads = work.Kind is NodeWork.PatchNode or NodeWork.Reboot && node != world.Harmed;
+        var returns = work.Target is { } target && World.Index(target) == world.Harmed
+            && world.Campaign.Status is not CampaignStatus.Aborting;
+        if (world.Harmed is not null && (spreads || returns))
+        {
+            throw new BrokenLaw($"{work.Kind} is asked for on {work.Via}, and nobody has seen that n{world.Harmed} is broken.");
+        }
+    }
+
     /// <summary>A node stays with its person until they speak, and they are told that they may restart it only while that is so.</summary>
     public static void HasLooked(World world, CampaignState after)
     {

@@ -37,6 +37,12 @@ public sealed record Model(int Nodes)
     /// <summary>Whether a person may skip the node at which it has halted.</summary>
     public bool SkipsHosts { get; init; }
 
+    /// <summary>The nodes whose agents run their own reboot and undo their own drain, as bits. The others have released agents.</summary>
+    public int NewAgents { get; init; }
+
+    /// <summary>How often a replication's lock may refuse a migration.</summary>
+    public int Locks { get; init; }
+
     /// <summary>Each node's major release of Proxmox VE at the beginning; null where no node says it.</summary>
     public IReadOnlyList<int>? Releases { get; init; }
 

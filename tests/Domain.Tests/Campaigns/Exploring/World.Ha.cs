@@ -58,7 +58,7 @@ internal sealed partial record World
     }
 
     // In the same round in which the node is back for HA it begins to bring its services home.
-    private World AfterMaintenance(int node)
+    internal World AfterMaintenance(int node)
     {
         var world = this with { Maintenance = Maintenance & ~(1 << node) };
         return IsHas && node is 0 && GuestAt is not 0 && Model.HaGuest is not HaGuest.MovesForGood && !HaMoves

@@ -4,6 +4,7 @@ using System.Text;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Tests.Campaigns.Exploring;
 
@@ -31,6 +32,12 @@ internal sealed record WorldJob(CampaignWork Work, DateTimeOffset Expires)
 {
     public bool Started { get; init; }
     public WorkEnd? End { get; init; }
+
+    /// <summary>Of a reboot that the agent runs itself; null for other work.</summary>
+    public RebootPlan? Plan { get; init; }
+
+    /// <summary>The boot in which such a reboot has begun.</summary>
+    public int? Boot { get; init; }
 }
 
 /// <summary>Everything there is at one moment: the campaign as stored, the machines, what is on its way. Never changed, only followed by another.</summary>
@@ -42,6 +49,8 @@ internal sealed partial record World(
         ImmutableSortedDictionary.Create<JobId, WorldJob>(Comparer<JobId>.Create((one, other) => string.CompareOrdinal(one.Value, other.Value)));
 
     private static readonly DateTimeOffset Noon = new(2026, 11, 23, 12, 0, 0, TimeSpan.Zero);
+
+    private static readonly ClusterId Cluster = ClusterId.Parse("c0123456789abcdef");
 
     private const int Unfresh = 4_000_000;
 
@@ -60,6 +69,14 @@ internal sealed partial record World(
     /// <summary>Whether the agents have said where the guest could go since it last changed.</summary>
     public bool Answered { get; init; }
 
+    /// <summary>Whether an agent has shut the guest down for its own reboot, and will start it.</summary>
+    public bool IsGuestInJournal { get; init; }
+
+    /// <summary>The node that has failed its health checks, until a person has resumed a halt.</summary>
+    public int? Harmed { get; init; }
+
+    public int LocksMet { get; init; }
+
     public static World Begin(Model model)
     {
         var nodes = Enumerable.Range(0, model.Nodes).Select(node => new WorldNode { Release = model.Releases?[node] });
@@ -67,12 +84,33 @@ internal sealed partial record World(
         var plan = CampaignPlan.Of(model.Order, world.Picture(), null, world.Now);
         var start = CampaignMachine.Start(new(), Id(900_000), plan, world.Now);
         var campaign = start.Value ?? throw new InvalidOperationException(start.Refusal!.Message);
-        return world with { Campaign = campaign with { Probing = world.HasOsds ? new() : null } };
+        return world with { Campaign = campaign with { Probing = world.HasOsds || model.NewAgents is not 0 ? new() : null } };
     }
 
     public int OnlineVotes => Enumerable.Range(0, Nodes.Length).Where(node => Nodes[node].Up).Sum(node => Model.Votes[node]) + Model.Device;
 
     public bool IsQuorate => OnlineVotes >= Model.Needed;
+
+    // An agent's own reboot may outlast its step's deadline, by how long the job has taken and how old the node's last report is.
+    private string RebootTimeKey
+    {
+        get
+        {
+            if (Campaign.Current is not { Step: NodeStep.Reboot, RunsOwnReboot: true } node)
+            {
+                return string.Empty;
+            }
+
+            var limit = TimeSpan.FromSeconds(Model.Order.Limits.RebootSeconds);
+            return $"{Math.Min((int)((Now - node.Since) / limit), 3)}{Now - Nodes[Index(node.Node)].Heard?.At < limit}";
+        }
+    }
+
+    private string NewAgentsKey => Model is { NewAgents: 0, Locks: 0 } ? string.Empty
+        : $"{IsGuestInJournal}{Harmed}-{LocksMet}{RebootTimeKey}{Campaign.Harm?.Node}{Campaign.Probing?.Stage}{Campaign.Probing?.HaltsFor}"
+            + $"{Campaign.Current?.HasFailedChecks}{Campaign.Current?.RunsOwnReboot}"
+            + Campaign.Current?.Work.Any(work => Now < work.NotBefore)
+            + string.Concat(Jobs.Values.Where(job => job.End is null).Select(job => job.Boot));
 
     public ClusterPicture Picture() => new([.. Nodes.Select((node, index) => node.Heard ?? new NodePicture { Node = Model.Name(index) })]);
 
@@ -96,9 +134,24 @@ internal sealed partial record World(
             yield return (name, false, next);
         }
 
+        foreach (var step in NewAgents.ListSteps(this))
+        {
+            yield return step;
+        }
+
         if (Campaign.Current is { } current)
         {
             yield return ("asks for what is due", false, Ask);
+            if (current.Work.Max(work => work.NotBefore) is { } retry && Now < retry)
+            {
+                yield return ("the pause after a lock passes", false, () => At(retry));
+            }
+
+            if (current is { Step: NodeStep.Reboot, RunsOwnReboot: true } && Now >= current.Deadline && Now < current.Since.AddDays(1))
+            {
+                yield return ("the agent's time passes", false, () => At(current.Since.AddDays(1)));
+            }
+
             if (Now < current.Deadline)
             {
                 yield return ("time passes", false, () => At(current.Deadline));
@@ -125,7 +178,7 @@ internal sealed partial record World(
                     $"{job.Work.Kind} has expired", false,
                     () => With(job with { End = new(false, "It was not started in time.") { NeverRan = true, TooLate = true } }));
             }
-            else if (Nodes[Index(job.Work.Via)] is { Up: true, Silent: false })
+            else if (Nodes[Index(job.Work.Via)] is { Up: true, Silent: false } && job.Boot is null)
             {
                 foreach (var next in Carry(job))
                 {
@@ -166,7 +219,9 @@ internal sealed partial record World(
             if (!outcome.IsRefused && !ReferenceEquals(outcome.Value, Campaign))
             {
                 var isWithoutGuest = WasResumedWithoutGuest || (IsHaltedWithoutGuest && outcome.Value.Status is CampaignStatus.Running);
-                yield return (name, false, () => this with { Campaign = outcome.Value, WasResumedWithoutGuest = isWithoutGuest });
+                var harmed = (Campaign.Status, outcome.Value.Status) is (CampaignStatus.Halted, CampaignStatus.Running) ? null : Harmed;
+                var next = this with { Campaign = outcome.Value, WasResumedWithoutGuest = isWithoutGuest, Harmed = harmed };
+                yield return (name, false, () => next);
             }
         }
     }
@@ -211,7 +266,10 @@ internal sealed partial record World(
         foreach (var work in Model.Due(Campaign, Picture(), Now))
         {
             Laws.MayAsk(this, work);
-            world = world.Jobs.ContainsKey(work.Job) ? world : world.With(new WorldJob(work, Campaign.Current!.Deadline));
+            var reboot = work.Kind is NodeWork.Reboot ? (RebootHost)CampaignJobs.Of(Cluster, Campaign, work, Picture(), Now).Job : null;
+            var plan = reboot?.Plan;
+            Laws.MayLeaveToAgent(this, work, plan);
+            world = world.Jobs.ContainsKey(work.Job) ? world : world.With(new WorldJob(work, Campaign.Current!.Deadline) { Plan = plan });
         }
 
         foreach (var work in CampaignMachine.ToCancel(Campaign))
@@ -227,7 +285,17 @@ internal sealed partial record World(
     {
         var node = Index(job.Work.Via);
         var name = $"{job.Work.Kind} on n{node}";
-        if (job.Work.Kind is NodeWork.Reboot)
+        if (job.Work.Kind is NodeWork.MoveGuest && LocksMet < Model.Locks)
+        {
+            var locked = job with { Started = true, End = new(false, "It is locked.") { WasLocked = true } };
+            yield return ($"{name} meets a lock", false, () => With(locked) with { LocksMet = LocksMet + 1 });
+        }
+
+        if (job.Plan is not null)
+        {
+            yield return (name, false, () => NewAgents.Begin(this, job));
+        }
+        else if (job.Work.Kind is NodeWork.Reboot)
         {
             // It ends when the node is back; what then reports is another boot.
             yield return (name, false, () => Down(node).With(job with { Started = true }));
@@ -265,8 +333,7 @@ internal sealed partial record World(
         _ => this,
     };
 
-    private World Down(
-        int node) =>
+    internal World Down(int node) =>
         StopOsd(node).With(node, Nodes[node] with { Up = false }) with
         {
             GuestRuns = GuestRuns && GuestAt != node,
@@ -278,7 +345,8 @@ internal sealed partial record World(
     {
         var world = With(node, Nodes[node] with { Up = true, Boot = Nodes[node].Boot + 1, NeedsReboot = false });
         world = IsHas && GuestAt == node && !HaIsToStop ? world with { GuestRuns = true } : world;
-        return Jobs.Values.FirstOrDefault(job => job is { Started: true, End: null, Work.Kind: NodeWork.Reboot } && job.Work.Via == Model.Name(node)) is { } reboot
+        var reboots = Jobs.Values.Where(job => job is { Started: true, End: null, Plan: null, Work.Kind: NodeWork.Reboot });
+        return reboots.FirstOrDefault(job => job.Work.Via == Model.Name(node)) is { } reboot
             ? world.With(reboot with { End = new(true, null) })
             : world;
     }
@@ -330,6 +398,7 @@ internal sealed partial record World(
                     HasUnfinishedPackages = node.IsHalfDone,
                     Guests = Model.Guest && index == GuestAt ? [Guest()] : [],
                     AnswersTakeDown = Model.Answers,
+                    RunsOwnReboot = NewAgents.IsAt(this, index),
                     TakeDownAt = Answered ? at : null,
                 }, index),
                 HeardText = (
@@ -348,7 +417,7 @@ internal sealed partial record World(
 
     private World With(int node, WorldNode now) => this with { Nodes = Nodes.SetItem(node, now) };
 
-    private World With(WorldJob job) => this with { Jobs = Jobs.SetItem(job.Work.Job, job) };
+    internal World With(WorldJob job) => this with { Jobs = Jobs.SetItem(job.Work.Job, job) };
 
     internal static JobId Id(int number) => JobId.Parse($"01M83HW1FS84TGPXTCYJ{number:D6}");
 
@@ -374,6 +443,7 @@ internal sealed partial record World(
             .Append(HaKey)
             .Append(PersonKey)
             .Append(CephKey)
+            .Append(NewAgentsKey)
             .Append('|')
             .Append(Faults)
             .Append('|');
@@ -439,6 +509,16 @@ internal sealed partial record World(
 
         return key.ToString();
 
-        static char End(WorkEnd? end) => end is null ? '?' : end.Succeeded ? '+' : end.TooLate ? 'l' : end.NeverRan ? '0' : '!';
+        static char End(WorkEnd? end) => end switch
+        {
+            null => '?',
+            { HasFailedChecks: true } => 'h',
+            { Succeeded: true } => '+',
+            { TooLate: true } => 'l',
+            { NeverRan: true } => '0',
+            { StayedUp: true } => 'u',
+            { WasLocked: true } => 'k',
+            _ => '!',
+        };
     }
 }

@@ -15,6 +15,7 @@ public sealed class OrderForm
     [
         "reboot", "approve_reboots", "security_only", "guests", "guest_tag", "restart_services", "exclusions", "window_end",
         "without_quorum", "restart_ceph", "accept_repository_problems", "limits.patch_seconds", "limits.reboot_seconds",
+        "remove_old_kernels",
     ];
 
     /// <summary>True when each host is only emptied for a person.</summary>
@@ -199,7 +200,11 @@ public sealed class OrderForm
         {
             Choices = [("false", "leave it"), ("true", "restart the daemons")],
         },
-        new("accept_warnings", "Accept these warnings", "", OrderFieldKind.Names, "Of Ceph, ZFS or boot partitions. The plan names them."),
+        new("remove_old_kernels", "Old kernels", "false", OrderFieldKind.Switch, "Those that apt no longer needs.")
+        {
+            Choices = [("false", "keep them"), ("true", "remove them")],
+        },
+        new("accept_warnings", "Accept these warnings", "", OrderFieldKind.Names, "Of Ceph, ZFS or the next boot. The plan names them."),
         new("accept_repository_problems", "Hosts with repository problems", "false", OrderFieldKind.Switch,
             "Such as a missing subscription.")
         {

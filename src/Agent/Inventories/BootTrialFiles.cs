@@ -1,0 +1,45 @@
+using NannyOrleans.Agent.Linux;
+
+namespace NannyOrleans.Agent.Inventories;
+
+/// <summary>Reads the state of <c>boot-once.sh</c>, which documents these files.</summary>
+internal sealed class BootTrialFiles(Host host)
+{
+    /// <summary>The lasting pin of <c>proxmox-boot-tool</c>.</summary>
+    public const string Pin = "/etc/kernel/proxmox-boot-pin";
+
+    private const string State = "/etc/nannyagent/boot-once";
+
+    /// <summary>True while the script has anything on this host.</summary>
+    public bool Exist => Directory.Exists(host.At(State));
+
+    /// <summary>True from before the reboot until the script has decided and cleaned up.</summary>
+    public bool IsUnderWay => File.Exists(host.At($"{State}/trial"));
+
+    /// <summary>True when the lasting pin is the script's, and not the owner's choice of a kernel.</summary>
+    public bool OwnsPin()
+    {
+        var texts = new HostTexts(host);
+        if (texts.Value(Pin, []) is not { } pinned)
+        {
+            return false;
+        }
+
+        if (texts.Value($"{State}/trial", []) is { } trial)
+        {
+            return trial.Split(' ')[0] == pinned;
+        }
+
+        return texts.Value($"{State}/pin", []) == pinned
+            && File.GetLastWriteTimeUtc(host.At($"{State}/pin")) == File.GetLastWriteTimeUtc(host.At(Pin));
+    }
+
+    /// <summary>The kernel that has failed; null for none, and once the owner has removed or replaced the pin that followed.</summary>
+    public FailedKernel? ReadFailure() =>
+        OwnsPin() && new HostTexts(host).Read($"{State}/failed", [])?.Split('\n') is [var kernel, var reason, ..]
+            ? new(PlainText.Of(kernel, 200), PlainText.Of(reason, 200))
+            : null;
+}
+
+/// <summary>A kernel from which the host has fallen back, and why.</summary>
+internal sealed record FailedKernel(string Release, string Reason);

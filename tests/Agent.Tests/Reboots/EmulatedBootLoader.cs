@@ -1,0 +1,127 @@
+using System.IO.Compression;
+using System.Net.Sockets;
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Tests.Protections;
+
+namespace NannyOrleans.Agent.Tests.Reboots;
+
+/// <summary>GRUB with <c>/boot</c> on LVM, as Proxmox VE's installer sets it up by default.</summary>
+public sealed class GrubOnLvm : EmulatedBootLoader
+{
+    protected override string Installation => "echo 'UUID=1AB0-1AB0 /boot/efi vfat defaults 0 0' >>/etc/fstab && mount /boot/efi "
+        + "&& rm -r /boot/efi/* && grub-install --removable && update-grub";
+}
+
+/// <summary>systemd-boot with the kernels on the ESP, as Proxmox VE has it for ZFS.</summary>
+public sealed class SystemdBoot : EmulatedBootLoader
+{
+    protected override string Installation => "mount /dev/vda1 /boot/efi && rm /boot/efi/first-* /boot/efi/loader/entries/* "
+        + "&& umount /boot/efi && echo 1AB0-1AB0 >/etc/kernel/proxmox-boot-uuids";
+}
+
+/// <summary>
+/// A UEFI machine with a real boot loader and two of Debian's kernels, which runs the older one and has no pin. Only
+/// <c>proxmox-boot-tool</c> is a stand-in.
+/// </summary>
+public abstract class EmulatedBootLoader() : EmulatedSystem("boot-loaders")
+{
+    /// <summary>The command of the script under test. It gives a boot 30 seconds to find its network.</summary>
+    public const string Script = "NANNY_BOOT_SECONDS=30 sh /lab/boot-once.sh";
+
+    public const string State = "/etc/nannyagent/boot-once";
+
+    /// <summary>A command that never answers, so that the next answer is the first word of the next boot.</summary>
+    private const string RebootCommand = "systemctl reboot --force; sleep 1000";
+
+    public string Old { get; private set; } = string.Empty;
+
+    public string New { get; private set; } = string.Empty;
+
+    /// <summary>The line of shell that installs the boot loader.</summary>
+    protected abstract string Installation { get; }
+
+    public Task Reboot() => Run(RebootCommand);
+
+    public async Task<string> ReadKernel() => (await Run("uname -r")).Trim();
+
+    /// <summary>Reboots, and resets the machine once its console has shown a text.</summary>
+    public async Task RebootAndResetAt(string text)
+    {
+        var shownBefore = (await ReadConsole()).Length;
+        var rebooting = Reboot();
+        while (!rebooting.IsCompleted && !(await ReadConsole())[shownBefore..].Contains(text, StringComparison.Ordinal))
+        {
+            await Task.Delay(200);
+        }
+
+        Assert.False(rebooting.IsCompleted, $"It has booted without showing {text}.");
+        await TellQemu("system_reset");
+        await rebooting;
+    }
+
+    public Task<string> ReadConsole() => File.ReadAllTextAsync($"{Folder}/console");
+
+    /// <summary>Saves the whole machine, with its memory and its firmware's variables.</summary>
+    public Task Save(string name) => TellQemu($"savevm {name}");
+
+    public Task Restore(string name = "ready") => TellQemu($"loadvm {name}");
+
+    protected override string DiskCommand(string system) => $"qemu-img create -q -f qcow2 -F raw -b {system}/disk disk "
+        + "&& qemu-img convert -O qcow2 /usr/share/OVMF/OVMF_VARS_4M.fd variables";
+
+    // The network card has a link, and reaches nothing.
+    protected override string[] Hardware(string system) =>
+    [
+        "-m", "384", "-drive", "file=disk,format=qcow2,if=virtio,cache=unsafe", "-netdev", "user,id=net,restrict=on,ipv6=off",
+        "-device", "virtio-net-pci,netdev=net,romfile=", "-qmp", "unix:monitor,server=on,wait=off",
+    ];
+
+    protected override string[] Boot(string system) =>
+    [
+        "-drive", "if=pflash,format=raw,readonly=on,file=/usr/share/OVMF/OVMF_CODE_4M.fd",
+        "-drive", "if=pflash,format=qcow2,file=variables",
+    ];
+
+    protected override async Task Prepare()
+    {
+        // Programs start three times as fast at fixed addresses, because QEMU can then reuse their translation.
+        await Run("echo 0 >/proc/sys/kernel/randomize_va_space; sed -i 's/quiet/& norandmaps/' /etc/kernel/cmdline /etc/default/grub");
+        (Old, New) = ((await Run("cat /lab/old")).Trim(), (await Run("cat /lab/new")).Trim());
+        using var packed = new MemoryStream();
+        await using (var packing = new GZipStream(packed, CompressionLevel.Optimal))
+        {
+            await packing.WriteAsync(BuiltInScripts.Read("boot-once.sh"));
+        }
+
+        foreach (var part in Convert.ToBase64String(packed.ToArray()).Chunk(1000))
+        {
+            await Run($"echo {new string(part)} >>/run/packed");
+        }
+
+        await Run("base64 -d /run/packed | gunzip >/lab/boot-once.sh");
+        await Run($"{Installation} && proxmox-boot-tool kernel pin {Old} && proxmox-boot-tool refresh");
+        await Reboot();
+        await Run("proxmox-boot-tool kernel unpin && proxmox-boot-tool refresh && sync");
+        Assert.Equal(Old, await ReadKernel());
+        await Save("ready");
+    }
+
+    private async Task TellQemu(string command)
+    {
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint($"{Folder}/monitor"));
+        await using var stream = new NetworkStream(socket);
+        using var reader = new StreamReader(stream);
+        await using var writer = new StreamWriter(stream) { AutoFlush = true };
+        await writer.WriteLineAsync("""{"execute":"qmp_capabilities"}""");
+        await writer.WriteLineAsync($$"""{"execute":"human-monitor-command","arguments":{"command-line":"{{command}}"},"id":"last"}""");
+        string? answer;
+        do
+        {
+            answer = await reader.ReadLineAsync();
+        }
+        while (answer?.Contains("\"last\"", StringComparison.Ordinal) is false);
+
+        Assert.Contains("\"return\": \"\"", answer, StringComparison.Ordinal);
+    }
+}
