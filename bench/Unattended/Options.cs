@@ -15,13 +15,14 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
 
     public const string Usage = """
         Usage: ./nanny bench unattended [--seed NUMBER] [--weeks 6..52] [--with nannyorleans|unattended-upgrades|loop] [--clone DIR]
-               ./nanny bench unattended --nights NUMBER [--seed NUMBER] [--parallel NUMBER] [--keep DIR] [--clone DIR]
+               ./nanny bench unattended --nights NUMBER [--seed NUMBER] [--parallel NUMBER] [--only hosts] [--keep DIR] [--clone DIR]
 
         Plays a homelab through a year, and judges it from outside. The default is seed 1, 52 weeks, with NannyOrleans.
         A shorter year has each kind of event too. --clone takes the built programs and the manual of another clone.
 
         With --nights, it plays independent nights with generated faults in guests that depend on each other. Their seeds count up
-        from --seed, so `--nights 1 --seed 7` replays night 7. --keep saves the logs of each night.
+        from --seed, so `--nights 1 --seed 7` replays night 7. --keep saves the logs of each night. Every fourth night also updates
+        and reboots the node. With --only hosts, every night does that and nothing else.
         """;
 
     /// <summary>How many nights to play; 0 for the year.</summary>
@@ -32,6 +33,9 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
 
     /// <summary>The directory for the logs of the nights; null to discard them.</summary>
     public string? Keep { get; private init; }
+
+    /// <summary>True when every night updates the node, and no guest.</summary>
+    public bool HasOnlyHostUpdates { get; private init; }
 
     /// <summary>Reads it; null when it is wrong.</summary>
     public static Options? Read(string[] words)
@@ -46,6 +50,7 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
                 ["--weeks", _] when number is >= 6 and <= 52 => options with { Weeks = number },
                 ["--nights", _] when number > 0 => options with { Nights = number },
                 ["--parallel", _] when number > 0 => options with { Parallel = number },
+                ["--only", "hosts"] => options with { HasOnlyHostUpdates = true },
                 ["--keep", var folder] => options with { Keep = Path.GetFullPath(folder) },
                 ["--with", Nanny or UnattendedUpgrades or ShellLoop] => options with { With = pair[1] },
                 ["--clone", var clone] => options with { Programs = new Programs(Path.GetFullPath(clone)) },

@@ -16,9 +16,14 @@ public sealed class ChaosTests
     private static readonly string[] Three = ["pve1", "pve2", "pve3"];
     private static readonly int[] Containers = [100, 101, 102];
 
+    // They can't migrate, so each reboot of their host shuts them down. Two are on the first host, and one is beside the released agent.
+    private static readonly (int Vmid, string Host)[] Pinned = [(110, "pve1"), (111, "pve1"), (112, "pve3")];
+
     private static readonly double Minutes = double.Parse(Environment.GetEnvironmentVariable("NANNY_CHAOS_MINUTES") ?? "1", CultureInfo.InvariantCulture);
     private static readonly int Seed = int.Parse(Environment.GetEnvironmentVariable("NANNY_CHAOS_SEED") ?? "1", CultureInfo.InvariantCulture);
     private static readonly int Generated = int.Parse(Environment.GetEnvironmentVariable("NANNY_CHAOS_HOSTS") ?? "12", CultureInfo.InvariantCulture);
+
+    private static int AllGuests => Containers.Length + Pinned.Length + Generated + Shops.Guests.Length;
 
     [Fact]
     public async Task Whatever_dies_every_operation_ends_in_its_true_state_no_script_runs_twice_and_quorum_holds()
@@ -34,7 +39,10 @@ public sealed class ChaosTests
 
         var marks = Directory.CreateTempSubdirectory("nanny-chaos-").FullName; // where simulated containers leave theirs: they have no file system of their own
         File.SetUnixFileMode(marks, (UnixFileMode)0b001_111_111_111);
-        await using var real = new Fleet("real", Three, ["--ha-round-seconds", "0.2"]);
+        await using var real = new Fleet("real", Three, ["--ha-round-seconds", "0.2"])
+        {
+            LastHostsAgent = $"{await BuiltRelease.Of("05759771")}/Agent/nannyagent",
+        };
         await using var generated = new Fleet("generated", [.. Enumerable.Range(1, Generated).Select(number => $"pve{number}")], ["--simulated"]);
         await using var shops = new Shops();
         using var webhook = new Webhook(Port.Free());
@@ -42,12 +50,12 @@ public sealed class ChaosTests
         try
         {
             await Task.WhenAll(
-                real.Up(Plan(Three, Containers)), generated.Up(Plan(generated.Hosts, [.. Enumerable.Range(200, Generated)])), shops.Up());
+                UpWithPinnedGuests(real), generated.Up(Plan(generated.Hosts, [.. Enumerable.Range(200, Generated)])), shops.Up());
             Ended("made in");
             await real.Connect(plane);
             await generated.Connect(plane);
             await shops.Fleet.Connect(plane);
-            await Known(plane, Three.Length + Generated + shops.Fleet.Hosts.Count, Containers.Length + Generated + Shops.Guests.Length);
+            await Known(plane, Three.Length + Generated + shops.Fleet.Hosts.Count, AllGuests);
             var protectedWork = new ShopChaos(plane, shops, webhook, new(plane, Seed + 2));
             await protectedWork.Work.Begin(webhook);
             Ended("connected in");
@@ -82,6 +90,19 @@ public sealed class ChaosTests
         }
     }
 
+    private static async Task UpWithPinnedGuests(Fleet real)
+    {
+        var pinned = Pinned.Select(guest => $"guest {guest.Vmid} lxc {guest.Host} on pinned-{guest.Vmid}\n");
+        await real.Up(Plan(Three, Containers) + string.Concat(pinned));
+        foreach (var (vmid, host) in Pinned)
+        {
+            Directory.CreateDirectory($"{real.RootOf(host)}/srv");
+            await real.Verb("conf", $"{vmid}", "mp0", "/srv,mp=/mnt");
+            await real.Verb("conf", $"{vmid}", "onboot", "0");
+            await real.Verb("conf", $"{vmid}", "startup", $"order={vmid},up=1");
+        }
+    }
+
     private static async Task<(Workload Work, ConcurrentDictionary<string, int> Killed)> Run(
         ControlPlane plane, Supervised[] mortalAgents, ShopChaos protectedWork)
     {
@@ -93,8 +114,8 @@ public sealed class ChaosTests
         }
 
         var agents = await plane.Get("/api/agents");
-        var unprotected = agents.AsArray().Where(row => !$"{row!["name"]}".StartsWith(Shops.NamePrefix, StringComparison.Ordinal));
-        string[] guests = [.. unprotected.Where(row => (string?)row!["proxmox_role"] is not "host").Select(row => (string)row!["id"]!)];
+        var unprotected = agents.AsArray().Where(row => $"{row!["name"]}".StartsWith("ct-", StringComparison.Ordinal));
+        string[] guests = [.. unprotected.Select(row => (string)row!["id"]!)];
         var work = new Workload(plane, guests, cluster!, new(Seed + 1));
         using var enough = new CancellationTokenSource();
         Task[] people =
@@ -198,7 +219,8 @@ public sealed class ChaosTests
         score.None("doubled", "operations", doubled.Concat(judge.Doubled()).Concat(await protectedWork.DoubledRuns()));
         score.None("untrue", "operations", untrue.Select(operation => operation.ToJsonString()).Concat(judge.Untrue()));
         var keptOnPurpose = trace.KeptOnPurpose(Shops.Groups, judge.CutOff()).Concat(judge.FirstOfLastGoodRun(Shops.Groups)).ToHashSet();
-        await protectedWork.ScoreLeftovers(score, keptOnPurpose, [real, generated], Containers.Length + Generated + Shops.Guests.Length);
+        await protectedWork.ScoreLeftovers(score, keptOnPurpose, [real, generated], AllGuests);
+        ScoreReboots(score, real, records, referee);
         await protectedWork.ScoreDeliveries(score, trace);
         protectedWork.ScoreWork(score, judge, trace);
         var figures = score.ToString();
@@ -220,6 +242,18 @@ public sealed class ChaosTests
         // Three silos have written it at once, each of them and the database were killed in the middle.
         var (code, said) = await plane.VerifyAudit();
         Assert.True(code is 0, said);
+    }
+
+    private static void ScoreReboots(Scoreboard score, Fleet real, List<JsonNode> operations, string referee)
+    {
+        var rebooted = Three.ToDictionary(host => host, host => referee.Split($" {host} off (reboot)").Length - 1);
+        var ordered = operations.Where(operation => (string?)operation["kind"] is "reboot").CountBy(operation => $"{operation["node"]}")
+            .ToDictionary();
+        score.Say($"reboots: {Counted(rebooted)}; pve3 has the agent of release 05759771");
+        score.None("unordered-reboots", "hosts", Three.Where(host => rebooted[host] > ordered.GetValueOrDefault(host)));
+        score.None("drains-left", "hosts", Three.Where(host => File.Exists($"{real.RootOf(host)}/var/lib/nannyagent/drain.json")));
+        var tasks = File.ReadLines($"{real.RootOf("pve1")}/var/log/pve/tasks/index");
+        score.Some("shutdowns-by-agent", "commands", tasks.Count(task => task.Contains(":stopall:", StringComparison.Ordinal)));
     }
 
     /// <summary>True for a patch of <see cref="Workload.Patch"/>, which excludes its own mark.</summary>

@@ -14,6 +14,9 @@ internal sealed partial class Fleet(string name, string[] hosts, string[] more) 
 
     public IReadOnlyList<string> Hosts => hosts;
 
+    /// <summary>The agent of the last host; null for this build's.</summary>
+    public string? LastHostsAgent { get; init; }
+
     public async Task Up(string plan)
     {
         // The lab of root runs simulated guests as nobody, who has to get to them.
@@ -108,7 +111,7 @@ internal sealed partial class Fleet(string name, string[] hosts, string[] more) 
         $"{ReplacedOf(host)}:{RootOf(host)}/usr/sbin:{RootOf(host)}/usr/bin:{Environment.GetEnvironmentVariable("PATH")}";
 
     private RunningProgram Agent(string host, params string[] arguments) => new(
-        [BuiltProgram.Of("Agent"), "--root", RootOf(host), .. arguments],
+        [(host == hosts[^1] ? LastHostsAgent : null) ?? BuiltProgram.Of("Agent"), "--root", RootOf(host), .. arguments],
         new Dictionary<string, string> { ["PATH"] = SearchPath(host) });
 
     [GeneratedRegex("[A-Z]{4}-[A-Z]{4}")]

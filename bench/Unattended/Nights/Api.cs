@@ -45,7 +45,8 @@ internal sealed class Api(int port) : IDisposable
     public async Task<JsonElement> Post(string path, object body)
     {
         using var answer = await http.PostAsJsonAsync(Url + path, body);
-        return await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
+        var text = await answer.Content.ReadAsStringAsync();
+        return answer.IsSuccessStatusCode ? JsonElement.Parse(text) : throw new HttpRequestException($"POST {path}: {text}");
     }
 
     public async Task<string> PostForm(string path, Dictionary<string, string> fields)

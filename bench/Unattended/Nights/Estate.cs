@@ -56,6 +56,7 @@ internal sealed class Estate(string folder, string logs) : IAsyncDisposable
         var layers = $"{Lab.GetFolder(Guest.Server)}/base";
         await File.WriteAllTextAsync(layers, $"{build.ServerLayer}:{await File.ReadAllTextAsync(layers)}");
         await SetUpProxmox();
+        await (plan.Host?.Prepare(Lab) ?? Task.CompletedTask);
 
         // The proxies resolve their upstreams when they start.
         await Task.WhenAll(Boot(Guest.Server), Boot(Guest.Dns));

@@ -37,6 +37,13 @@ internal sealed class Lab(string folder) : IAsyncDisposable
 
     public Task RunPct(string verb, Guest guest) => Command.Run("env", NodePath, "pct", verb, $"{guest.Vmid}");
 
+    public async Task<List<Guest>> ListRunning()
+    {
+        var list = await Command.Run("env", NodePath, "pct", "list");
+        var rows = list.Split('\n').Select(row => row.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        return [.. Guest.All.Where(guest => rows.Any(row => row is [var vmid, "running", ..] && vmid == $"{guest.Vmid}"))];
+    }
+
     /// <summary>Builds a command that runs as root in a guest, past Proxmox VE.</summary>
     public string[] BuildCommand(Guest guest, params string[] words) =>
     [

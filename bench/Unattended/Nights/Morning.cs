@@ -36,6 +36,14 @@ internal sealed class Morning(
             .FirstOrDefault(text => text.Contains(guest.Name, StringComparison.Ordinal));
     }
 
+    /// <summary>Finds the text of an open alert about the node's own health, unless the node is shown as fine.</summary>
+    public string? FindReportOfNode()
+    {
+        var node = machines.Single(row => Text(row, "name") is Lab.Node);
+        var own = alerts.Where(alert => IsOpenFailure(alert) && Text(alert, "machine") == Text(node, "id"));
+        return Text(node, "verdict") is "fine" ? null : own.Select(alert => Text(alert, "text")).FirstOrDefault();
+    }
+
     /// <summary>Lists the guests that some report names, to explain a miss.</summary>
     public List<Guest> ListReportedGuests() => [.. Guest.All.Where(guest => FindReport(guest) is not null)];
 

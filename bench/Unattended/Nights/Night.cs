@@ -34,7 +34,11 @@ internal sealed class Night(NightPlan plan, string folder, string? keptLogs, Can
             await product.Install();
             await using var clients = new Clients(estate, logs);
             await WaitUntilAllServicesWork(clients);
-            await PlaySchedules(product, estate);
+            if (!plan.HasOnlyHostUpdate)
+            {
+                await PlaySchedules(product, estate);
+            }
+
             var judgement = await Judge(product, estate, clients);
             if (judgement.Missed > 0 || (judgement.IsFaultFree && judgement.HasLeftServiceDown))
             {
@@ -44,7 +48,8 @@ internal sealed class Night(NightPlan plan, string folder, string? keptLogs, Can
             }
 
             var next = judgement.RepairSeconds is null ? null : await UpdateAgain(product, estate);
-            return new(plan, diary, judgement, await clients.ReadBack(), clock.Elapsed) { Next = next };
+            var host = plan.Host is null ? null : await new HostStage(plan.Host, estate, product, clients, cancellationToken).Play();
+            return new(plan, diary, judgement, await clients.ReadBack(), clock.Elapsed) { Next = next, Host = host };
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {

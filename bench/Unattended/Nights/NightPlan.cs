@@ -2,7 +2,9 @@ using System.Security.Cryptography;
 
 namespace NannyOrleans.Bench.Unattended.Nights;
 
-/// <summary>Everything that happens in one night, drawn from its seed. Every third seed has no fault.</summary>
+/// <summary>
+/// Everything that happens in one night, drawn from its seed. Every third seed has no fault, and every fourth also updates the node.
+/// </summary>
 internal sealed class NightPlan
 {
     // D-Bus loads both, and it can't be restarted, so a guest needs a reboot after their update.
@@ -14,9 +16,10 @@ internal sealed class NightPlan
     private readonly Random random;
     private readonly List<Update> updates = [];
 
-    public NightPlan(int seed)
+    public NightPlan(int seed, bool hasOnlyHostUpdate = false)
     {
         Seed = seed;
+        HasOnlyHostUpdate = hasOnlyHostUpdate;
 
         // Random's sequences for neighbouring seeds are correlated.
         random = new Random(BitConverter.ToInt32(SHA256.HashData(BitConverter.GetBytes(seed))));
@@ -28,7 +31,23 @@ internal sealed class NightPlan
         HasManualNatRules = random.Next(6) is 0 && Fault?.Service != Service.Nftables;
         HasManualService = random.Next(6) is 0;
         DrawGoodUpdates();
+        if (hasOnlyHostUpdate || seed % 4 is 0)
+        {
+            var fault = Fault is null ? HostFault.None : Enum.GetValues<HostFault>()[1 + (seed % 5)];
+            Host = new(fault, Pick([.. Service.All.Where(service => service != Service.Shop)]));
+        }
+
+        if (hasOnlyHostUpdate)
+        {
+            updates.Clear();
+        }
     }
+
+    /// <summary>True if the guests get no updates.</summary>
+    public bool HasOnlyHostUpdate { get; }
+
+    /// <summary>The update of the node, which follows those of the guests; null for none.</summary>
+    public HostUpdate? Host { get; }
 
     public int Seed { get; }
 

@@ -11,6 +11,9 @@ internal sealed record NightResult(NightPlan Plan, List<string> Diary, Judgement
     /// <summary>The update that followed a repair; null when nothing was repaired.</summary>
     public NextUpdate? Next { get; init; }
 
+    /// <summary>The update of the node; null when the night had none.</summary>
+    public HostResult? Host { get; init; }
+
     public string Describe() => string.Join("\n  ", ListLines().Prepend($"night {Plan.Seed} ({Duration.TotalSeconds:F0} s)"));
 
     private IEnumerable<string> ListLines()
@@ -27,7 +30,7 @@ internal sealed record NightResult(NightPlan Plan, List<string> Diary, Judgement
             yield return "rsync runs without being enabled";
         }
 
-        foreach (var line in Diary.Concat(Judgement?.Lines ?? []).Concat(Next?.Describe() ?? []))
+        foreach (var line in Diary.Concat(Judgement?.Lines ?? []).Concat(Next?.Describe() ?? []).Concat(Host?.Describe() ?? []))
         {
             yield return line;
         }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using static NannyOrleans.Bench.Unattended.Contenders.Installation;
 
 namespace NannyOrleans.Bench.Unattended.Nights;
@@ -17,7 +18,7 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
         await api.SignIn();
         await RegisterAgent();
         await api.CreateToken();
-        agent = Scripts.Launch($"{logs}/agent.log", ["env", .. BuildAgentCommand("run")]);
+        StartAgent();
         await Wait.Until("the first check of each guest", HasCheckedAllGuests, cancellationToken);
 
         string[] variables = [$"PATH={build.CtlFolder}:/usr/bin", $"HOME={estate.Lab.NodeRoot}", $"NANNY_URL={api.Url}"];
@@ -28,6 +29,54 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
         }
 
         await WaitUntilIdle();
+    }
+
+    public void StartAgent() => agent = Scripts.Launch($"{logs}/agent.log", ["env", .. BuildAgentCommand("run")]);
+
+    public async Task StopAgent()
+    {
+        await Scripts.Stop(agent);
+        agent = null;
+    }
+
+    /// <summary>Starts a run of the schedule for hosts, and approves its plan.</summary>
+    public async Task StartHostSchedule()
+    {
+        // A copy with a later window, because on the day before its own window the schedule already has a run.
+        var spec = JsonObject.Create((await api.Get("/api/schedules/hosts")).GetProperty("spec"))!;
+        (spec["name"], spec["when"]) = ("node", $"every {DateTime.UtcNow.AddDays(4).DayOfWeek} at 03:00");
+        await api.Post("/api/schedules", spec);
+        var run = $"/api/schedules/node/runs/{Text(await api.Post("/api/schedules/node/runs", new { }), "id")}";
+        await Wait.Until(
+            "the plan for the node", async () => Text(await api.Get(run), "run", "status") is "awaiting-approval", cancellationToken);
+        await api.Post($"{run}/approve", new { });
+    }
+
+    /// <summary>Says how its rolling update has ended, or that this refuses to boot the kernel; null while it is at work.</summary>
+    public async Task<string?> FindOutcomeOfHostSchedule()
+    {
+        var path = $"/api/clusters/{Text((await api.List("/api/clusters"))[0], "id")}/campaigns";
+        if (await api.List(path) is not [var listed, ..])
+        {
+            return null;
+        }
+
+        var campaign = await api.Get($"{path}/{Text(listed, "id")}");
+        await File.WriteAllTextAsync($"{logs}/campaign.json", await api.GetText($"{path}/{Text(listed, "id")}/timeline"));
+        if (Text(campaign, "status") is not "running")
+        {
+            return $"{Text(campaign, "status")}. {Text(campaign, "reason")}".TrimEnd();
+        }
+
+        // It would halt half an hour later.
+        var node = campaign.GetProperty("nodes")[0];
+        if (!node.TryGetProperty("waits_for", out var gates) || gates.ValueKind is not JsonValueKind.Array)
+        {
+            return null;
+        }
+
+        return gates.EnumerateArray().Where(gate => Text(gate, "name") is "kernel")
+            .Select(gate => $"waiting. {Text(gate, "reason")}").FirstOrDefault();
     }
 
     /// <summary>Starts a run of a schedule now, and returns its summary when it has ended.</summary>
@@ -100,7 +149,7 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
 
     public async ValueTask DisposeAsync()
     {
-        await Scripts.Stop(agent);
+        await StopAgent();
         api.Dispose();
     }
 

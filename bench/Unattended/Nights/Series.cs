@@ -28,7 +28,16 @@ internal static class Series
             await Command.Try(["rm", "-rf", "--one-file-system", folder]);
         }
 
-        PrintFigures(results, options.Nights);
+        if (!options.HasOnlyHostUpdates)
+        {
+            PrintGuestUpdates(results);
+        }
+
+        PrintHostUpdates([.. results.Select(result => result.Host).OfType<HostResult>()]);
+        var lost = results.SelectMany(result => result.Stores).Sum(store => store.Lost ?? 0);
+        Figures.AtMost("acknowledged-writes-lost", lost, "writes", 0);
+        Figures.AtMost("nights-not-finished", options.Nights - results.Count(result => result.Judgement is not null), "nights", 0);
+        Figures.Print();
 
         void Interrupt(PosixSignalContext context)
         {
@@ -49,7 +58,8 @@ internal static class Series
         await Parallel.ForEachAsync(Enumerable.Range(options.Seed, options.Nights), parallel, async (seed, _) =>
         {
             var logs = options.Keep is null ? null : $"{options.Keep}/night-{seed}";
-            var result = await new Night(new NightPlan(seed), $"{folder}/{seed}", logs, cancellationToken).Play(template, archive, build);
+            var plan = new NightPlan(seed, options.HasOnlyHostUpdates);
+            var result = await new Night(plan, $"{folder}/{seed}", logs, cancellationToken).Play(template, archive, build);
             lock (results)
             {
                 results.Add(result);
@@ -76,7 +86,18 @@ internal static class Series
         Figures.AtLeast("innocent-security-fixes-held", results.Sum(result => result.Next?.HeldFixes.Count ?? 0), "updates", 0);
     }
 
-    private static void PrintFigures(List<NightResult> results, int planned)
+    private static void PrintHostUpdates(List<HostResult> hosts)
+    {
+        var bad = hosts.FindAll(host => host.Update.Fault is not HostFault.None);
+        Console.WriteLine($"{hosts.Count} host updates, {bad.Count} of them bad. They broke {hosts.Sum(host => host.Damage.Count)} "
+            + $"machines, and {bad.Count(host => host.Damage.Count is 0)} bad ones broke nothing.");
+
+        Figures.AtMost("host-damage-not-reported", hosts.Sum(host => host.Missed), "machines", 0);
+        Figures.AtMost("guests-left-off", hosts.Sum(host => host.Stopped.Count), "guests", 0);
+        Figures.AtMost("good-host-updates-not-finished", hosts.Count(host => host.IsGoodButUnfinished), "updates", 0);
+    }
+
+    private static void PrintGuestUpdates(List<NightResult> results)
     {
         var nights = results.Select(result => result.Judgement).OfType<Judgement>().ToList();
         var stores = results.SelectMany(result => result.Stores).ToList();
@@ -90,18 +111,15 @@ internal static class Series
         Figures.AtLeast("outages-repaired-or-reported", judged is 0 ? 100 : 100.0 * (repaired + reported) / judged, "%", 95);
         Figures.AtMost("good-updates-rolled-back", nights.Sum(night => night.GoodUpdatesRolledBack), "guests", 0);
         Figures.AtMost("fault-free-nights-left-down", nights.Count(night => night.IsFaultFree && night.HasLeftServiceDown), "nights", 0);
-        Figures.AtMost("acknowledged-writes-lost", stores.Sum(store => store.Lost ?? 0), "writes", 0);
 
         PrintRepairs(results);
 
-        // Without these three, a product that installs nothing or never finishes would meet the targets above.
+        // Without these two, a product that installs nothing would meet the targets above.
         Figures.AtLeast("lasting-outages", judged, "outages", nights.Count(night => !night.IsFaultFree) / 2);
         Figures.AtMost("good-updates-not-installed", nights.Sum(night => night.GoodUpdatesNotInstalled), "updates", 0);
-        Figures.AtMost("nights-not-finished", planned - nights.Count, "nights", 0);
 
         // These have no target yet, and are there to compare builds.
         Figures.AtLeast("all-outages", outages.Count, "outages", 0);
         Figures.AtLeast("all-outages-time", outages.Sum(outage => outage.Seconds), "s", 0);
-        Figures.Print();
     }
 }
