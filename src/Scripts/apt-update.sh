@@ -112,7 +112,8 @@ widen_kernels() {
 hold_kernel_series() {
     grep -qx kernel-series "$work/patterns" || return 0
     { sed 's/^kernel-series$/proxmox-default-kernel/' "$work/patterns" && echo proxmox-default-headers; } >"$work/both" 2>"$errors" \
-        && mv "$work/both" "$work/patterns" || fail_to_write 'the exclusions'
+        || fail_to_write 'the exclusions'
+    mv "$work/both" "$work/patterns"
 }
 
 # Offline, a changelog is only in a package that was downloaded already. Its entries count down to the installed version.
@@ -292,7 +293,8 @@ keep_to_old_kernels() {
     running=$(uname -r)
     sed -nE 's/^(proxmox|pve)-(kernel|headers)-([0-9].*)-pve(-signed)?$/& \3/p' "$work/autoremovals" | while read -r name version; do
         if dpkg --compare-versions "$version" lt "${running%-pve}"; then echo "$name"; fi
-    done | beyond "$work/excluded" - >"$work/both" 2>"$errors" && mv "$work/both" "$work/autoremovals" || fail_to_write 'the plan'
+    done | beyond "$work/excluded" - >"$work/both" 2>"$errors" || fail_to_write 'the plan'
+    mv "$work/both" "$work/autoremovals"
     [ -s "$work/autoremovals" ] || return 0
 
     # The last kernel of an old series has a metapackage that would go with it.

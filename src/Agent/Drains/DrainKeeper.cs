@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
-using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;

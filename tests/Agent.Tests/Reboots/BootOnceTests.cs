@@ -141,7 +141,7 @@ public abstract class BootOnceTests(EmulatedBootLoader vm) : IAsyncLifetime
     [Fact]
     public async Task An_owners_pin_is_left_alone()
     {
-        await vm.Run($"proxmox-boot-tool kernel pin {vm.Old}");
+        await vm.Run($"proxmox-boot-tool kernel pin {vm.Old} && proxmox-boot-tool refresh");
 
         Assert.Contains("that pin is left alone", await vm.Fails($"{Script} arm {vm.New}"), StringComparison.Ordinal);
         await vm.Run($"{Script} remove");
