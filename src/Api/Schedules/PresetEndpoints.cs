@@ -92,8 +92,8 @@ internal static class PresetEndpoints
 
         var guests = new ScheduleSpec { Name = Guests, Action = "patch-guests", When = "every Sunday at 03:00", Options = options };
         yield return sources.Length > 1 ? CoverageEndpoints.WithSources(guests, sources) : guests;
-        yield return CoverageEndpoints.WithKernelRemoval(
-            new() { Name = "hosts", Action = "campaign", When = "first Saturday at 03:00", ApprovalHours = 18 });
+        var hosts = new ScheduleSpec { Name = "hosts", Action = "campaign", When = "first Saturday at 03:00", ApprovalHours = 18 };
+        yield return request.RemoveOldKernels is true ? CoverageEndpoints.WithKernelRemoval(hosts) : hosts;
         if (request.RestartGuests is true)
         {
             var restarts = new ScheduleSpec

@@ -12,4 +12,7 @@ public sealed record PresetRequest(string? TimeZone = null) : IAudited
 
     /// <summary>True to turn protection on: a snapshot, or else a backup, for each guest whose method nobody has chosen.</summary>
     public bool? Protect { get; init; }
+
+    /// <summary>True to have the schedule for hosts remove the kernels that apt no longer needs.</summary>
+    public bool? RemoveOldKernels { get; init; }
 }

@@ -179,6 +179,8 @@ internal static class ScheduleCommands
             true, nameof(PresetRequest.RebootServer));
         fields.Flag("--protect", "Turn protection on: a snapshot, or else a backup, before each update of a guest.",
             true, nameof(PresetRequest.Protect));
+        fields.Flag("--remove-old-kernels", "Have the schedule for hosts remove the kernels that apt no longer needs.",
+            true, nameof(PresetRequest.RemoveOldKernels));
         const string Homelab = "guests on Sunday at 3; hosts on the first Saturday, with approval.";
         return fields.AddTo(NamedThings.Plain("preset", $"Set up a homelab: {Homelab}", async call =>
         {

@@ -154,7 +154,8 @@ public static class HarmHalts
         }
 
         var limit = CampaignMachine.Limit(campaign.Order!, NodeStep.Preflight);
-        if (node.HasFailedChecks)
+        var isFromEarlierTry = watch.IsWorse && watch.Since < node.PatchedAt && Halts(campaign, node);
+        if (node.HasFailedChecks || isFromEarlierTry)
         {
             return watch.Problem is null ? null : AwaitRecovery(campaign, node, watch.Problem, node.Deadline + limit, now);
         }

@@ -180,6 +180,12 @@ public static class OperationMachine
             return null;
         }
 
+        // Nothing is undone on a node, so an installation that has failed there keeps its own code, unless the owner has set checks.
+        if (operation is { IsOfHost: true, Protection: null or { Probes: null or [] } } && findings?.Error is not null)
+        {
+            return null;
+        }
+
         // An application's script may stop a service and then fail. Where no probe has failed, the agent has made its cause one.
         var isCauseMissing = findings?.Tried is not null && evidence?.Failed.ToChecks() is not [{ Id.Type: CheckType.Application }];
         if (evidence?.DescribeFailure(isCauseMissing ? findings!.Error?.Message : null) is not var (code, message))
