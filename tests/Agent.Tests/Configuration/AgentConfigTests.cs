@@ -138,7 +138,7 @@ public sealed class AgentConfigTests
     [InlineData(
         "api_url: https://x\napi_key: 1\n",
         "c:2:10: api_key: there is no such key; the keys are api_url, proxmox_mode, guest_discovery_interval, metrics_interval, "
-            + "container_probe, custom_scripts, mail_without_server, update_commands, watch_only")]
+            + "container_probe, custom_scripts, mail_without_server, update_commands, watch_only, boot_once")]
     [InlineData("api_url: https://x\nwatch_only: ture\n", "c:2:13: watch_only: 'ture' is neither true nor false")]
     [InlineData("api_url: https://x\nwatch_only: auto\n", "c:2:13: watch_only: 'auto' is neither true nor false")]
     [InlineData("api_url: https://x\nwatch_only: # true\n", "c:2:1: watch_only: '' is neither true nor false")]
