@@ -187,6 +187,8 @@ demo_campaign() {
     say "A rolling campaign over the three hosts: containers, host, drain, reboot, guests home; then the next"
     local cluster
     cluster=$(ask /api/clusters | jq -er '.[0].id')
+    # By default, the next node waits two minutes for the second health check of the one before.
+    ask /api/protections/default --request PUT --header 'Content-Type: application/json' --data '{"look_again_seconds": 1}' >/dev/null
     NANNY_URL=$url NANNY_TOKEN=$token "${ctl[@]}" campaign start "$cluster" --mode apply --guests all --settle-seconds 1 ||
         stop "The campaign did not complete. What happened: $(ask "/api/clusters/$cluster/campaigns" | jq -c '.[0]')"
     say "The lab's referee, who counted the votes all the while and knows nothing of the campaign"

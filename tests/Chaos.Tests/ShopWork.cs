@@ -28,6 +28,9 @@ internal sealed class ShopWork(ControlPlane plane, int seed)
     {
         await Save(HttpMethod.Put, "/api/notifications/targets/hook", $$"""{"kind":"webhook","url":"{{webhook.Url}}"}""");
         await Save(HttpMethod.Put, "/api/notifications/rules/all", """{"severity":"info","wait_seconds":1}""");
+
+        // For the nodes, which would otherwise wait two minutes each for their second health check.
+        await Save(HttpMethod.Put, "/api/protections/default", """{"look_again_seconds":3}""");
         foreach (var group in Shops.Groups)
         {
             var names = string.Join(',', group.Members.Select(vmid => $"\"{Shops.NamePrefix}{vmid}\""));
@@ -36,7 +39,7 @@ internal sealed class ShopWork(ControlPlane plane, int seed)
                 $$"""{"name":"{{group.Name}}","names":[{{names}}],"max_unavailable":{{group.MaxUnavailable}}}""");
             await Save(
                 HttpMethod.Put, $"/api/protections/group:{group.Name}",
-                $$"""{"method":"snapshot","tries":2,"settle_seconds":0,"keep_days":{{group.KeepDays}}}""");
+                $$"""{"method":"snapshot","tries":2,"settle_seconds":0,"look_again_seconds":120,"keep_days":{{group.KeepDays}}}""");
             await Save(HttpMethod.Put, $"/api/guest-settings/group:{group.Name}", Settings);
         }
 

@@ -1,7 +1,6 @@
 using CliWrap;
 using CliWrap.Buffered;
 using NannyOrleans.Agent.Inventories;
-using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Tests.Protections;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Tests.Support;
