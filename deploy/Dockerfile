@@ -1,4 +1,5 @@
-# The server's programs as images, built from the repository's root:
+# Images for separate silos and API processes. Compose and Kubernetes use the release image instead, which also has the agent's packages.
+# From the repository's root:
 #   docker build -f deploy/Dockerfile --target api  -t nannyorleans/api  .
 #   docker build -f deploy/Dockerfile --target silo -t nannyorleans/silo .
 # Neither writes anything but in /var/lib/nannyorleans and /tmp: the rest can be read-only.

@@ -1,10 +1,11 @@
-# The whole control plane on one machine, each part of it at least twice but the database and the balancer: PostgreSQL, three silos,
-# two Api processes, HAProxy. Before the first start, beside this file:
-#   (umask 077; printf '%s\n' COMPOSE_PROJECT_NAME=nannyorleans "POSTGRES_PASSWORD=$(openssl rand -hex 24)" >.env)
+# Three identical servers on one machine, with PostgreSQL and HAProxy. Before the first start, beside this file:
+#   docker load --input nannyorleans_VERSION_image.tar
+#   (umask 077; printf '%s\n' COMPOSE_PROJECT_NAME=nannyorleans NANNY_VERSION=VERSION "POSTGRES_PASSWORD=$(openssl rand -hex 24)" >.env)
 #   tls.pem: certificate chain and private key, readable for user 99, which HAProxy's image runs as
-# Then: docker compose up --detach --build
+# Then: docker compose up --detach
 
-x-server: &server
+x-program: &program
+  image: "nannyorleans:${NANNY_VERSION:?Write the version of the loaded image into .env as NANNY_VERSION}"
   restart: unless-stopped
   read_only: true
   tmpfs: [/tmp]
@@ -19,40 +20,31 @@ x-server: &server
 
 x-settings: &settings
   NANNY_Silo__Postgres: "Host=db;Database=nanny;Username=nanny;Password=${POSTGRES_PASSWORD:?Write POSTGRES_PASSWORD into .env first}"
+  # Of the user admin, at the first start. Without it, one is generated and logged once (docker compose logs).
+  NANNY_ADMIN_PASSWORD: "${NANNY_ADMIN_PASSWORD:-}"
+  NANNY_Api__TrustedProxies: 172.30.117.0/24, fd2c:9d5e:7a41:117::/64
+  # A stopping server keeps answering until HAProxy has noticed.
+  NANNY_Health__StopDelaySeconds: "5"
 
-x-silo: &silo
-  <<: *server
-  image: nannyorleans/silo
-  build: { context: .., dockerfile: deploy/Dockerfile, target: silo }
-  networks: [inside]
-  depends_on: { migrate: { condition: service_completed_successfully } }
-
-x-api: &api
-  <<: *server
-  image: nannyorleans/api
-  build: { context: .., dockerfile: deploy/Dockerfile, target: api }
+x-server: &server
+  <<: *program
+  # Notifications and downloads leave through front.
   networks: [inside, front]
-  environment:
-    <<: *settings
-    NANNY_Silo__Embedded: "false"
-    # Of the user admin, at the first start; without it one is made up and said once (docker compose logs api1 api2).
-    NANNY_ADMIN_PASSWORD: "${NANNY_ADMIN_PASSWORD:-}"
-    # HAProxy's word counts for who asks.
-    NANNY_Api__TrustedProxies: 172.30.117.0/24, fd2c:9d5e:7a41:117::/64
-    # Told to stop, it goes on for as long as HAProxy takes to notice.
-    NANNY_Health__StopDelaySeconds: "5"
   depends_on: { migrate: { condition: service_completed_successfully } }
+  healthcheck:
+    test: ["CMD", "nanny-ready", "8090"]
+    interval: 5s
+    timeout: 5s
+    start_period: 60s
 
 services:
   db:
-    image: postgres:16 # no newer than pg_dump in the image backup
+    image: postgres:16 # no newer than pg_dump in our image
     restart: unless-stopped
     environment:
       POSTGRES_DB: nanny
       POSTGRES_USER: nanny
       POSTGRES_PASSWORD: "${POSTGRES_PASSWORD:?Write POSTGRES_PASSWORD into .env first}"
-    # Five servers of 20 connections each, and some for whoever looks after it.
-    command: ["postgres", "-c", "max_connections=200"]
     volumes: ["database:/var/lib/postgresql/data"]
     networks: [inside]
     shm_size: 256m
@@ -66,27 +58,25 @@ services:
 
   # Brings the tables up to date, makes the keys at the first start, and ends.
   migrate:
-    <<: *server
-    image: nannyorleans/api
-    build: { context: .., dockerfile: deploy/Dockerfile, target: api }
+    <<: *program
     restart: "no"
     command: ["migrate"]
     networks: [inside]
     environment: *settings
     depends_on: { db: { condition: service_healthy } }
 
-  silo1:
-    <<: *silo
-    environment: { <<: *settings, NANNY_Silo__Address: silo1 }
-  silo2:
-    <<: *silo
-    environment: { <<: *settings, NANNY_Silo__Address: silo2 }
-  silo3:
-    <<: *silo
-    environment: { <<: *settings, NANNY_Silo__Address: silo3 }
-
-  api1: *api
-  api2: *api
+  server1:
+    <<: *server
+    hostname: server1
+    environment: { <<: *settings, NANNY_Silo__Address: server1 }
+  server2:
+    <<: *server
+    hostname: server2
+    environment: { <<: *settings, NANNY_Silo__Address: server2 }
+  server3:
+    <<: *server
+    hostname: server3
+    environment: { <<: *settings, NANNY_Silo__Address: server3 }
 
   balancer:
     image: haproxy:3.0
@@ -103,21 +93,19 @@ services:
       - ./haproxy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro
       - ./tls.pem:/etc/nannyorleans/tls.pem:ro
     networks: [front]
-    depends_on: [api1, api2]
+    depends_on: [server1, server2, server3]
 
-  # docker compose run --rm backup backup /backups/NAME, and after `docker compose stop` of silos and Api: restore /backups/NAME
+  # docker compose run --rm backup backup /backups/NAME, and with the servers stopped: restore /backups/NAME
   backup:
-    <<: *server
+    <<: *program
     profiles: [backup]
-    image: nannyorleans/backup
-    build: { context: .., dockerfile: deploy/Dockerfile, target: backup }
     restart: "no"
     environment: *settings
     networks: [inside]
     volumes: ["keys:/var/lib/nannyorleans", "./backups:/backups"]
 
 networks:
-  # Nobody else has to reach the silos' ports.
+  # Only the servers reach the database.
   inside: { internal: true }
   # With IPv6 of its own: Docker would hand over who comes by IPv6 as itself, and all of them would share one address. From Docker 27 on that works
   # as it comes; before, its daemon needs "ip6tables": true.

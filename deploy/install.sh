@@ -15,6 +15,7 @@ Usage, as root: curl -fsSL SERVER/install.sh | sh -s -- [OPTION...]
   --watch-only        the agent reports and checks, and refuses all that changes a machine; --no-watch-only ends that
   --update-commands   allow helper scripts and update commands in guests; --no-update-commands ends that
   --server URL        the server as this host reaches it
+  --move              switch from the server in the agent's settings to this one; not needed if both have the same authority
   --from DIRECTORY    take the packages from a copy of the repository, not from the server
   --authority FINGERPRINT
                       trust the server's own certificate authority if it has this fingerprint; only for this server
@@ -30,7 +31,7 @@ say() { printf '== %s\n' "$1"; }
 fail() { printf 'install.sh: %s\n' "$1" >&2; exit "${2:-1}"; }
 
 read_options() {
-    key='' from='' all_nodes='' uninstall='' watch_only='' update_commands='' switches=''
+    key='' from='' all_nodes='' uninstall='' watch_only='' update_commands='' switches='' move=''
     while [ $# -gt 0 ]; do
         case $1,$# in --key,1 | --authority,1 | --server,1 | --from,1) fail "$1 needs a value. See --help" 2 ;; esac
         case $1 in
@@ -43,6 +44,7 @@ read_options() {
             --no-watch-only) watch_only=false switches="$switches $1" ;;
             --update-commands) update_commands=true switches="$switches $1" ;;
             --no-update-commands) update_commands=false switches="$switches $1" ;;
+            --move) move=--move switches="$switches $1" ;;
             --uninstall) uninstall=yes ;;
             --help | -h) usage; exit ;;
             *) fail "Unknown option: $1. See --help" 2 ;;
@@ -172,18 +174,21 @@ moves_to_https() {
     [ -n "$plain" ] && [ "https://$plain" = "$(printf %s "$server" | sed 's/:[0-9]*$//')" ]
 }
 
+# The pinned authority identifies the server at any address. The agent checks that itself before it shows its token there.
+is_pinned_server() { [ -n "$authority" ] && [ -s "$etc/authority.pem" ] && take_authority "$etc/authority.pem"; }
+
 register() {
     if [ -n "$authority" ]; then
         install -m 644 "$work/authority.pem" "$etc/authority.pem.new" && sync "$etc/authority.pem.new"
         mv "$etc/authority.pem.new" "$etc/authority.pem"
     fi
-    if names_a_server && moves_to_https; then sed -i "s|^api_url: http://.*|api_url: $server|" "$etc/config.yml"; fi
+    [ -z "$is_new_address" ] || nannyagent set api_url "$server"
     names_a_server || printf '\napi_url: %s\n' "$server" >>"$etc/config.yml"
     [ -z "$watch_only" ] || nannyagent set watch_only "$watch_only"
     [ -z "$update_commands" ] || nannyagent set update_commands "$update_commands"
     [ -z "$given_proxies" ] || printf '%s\n' "$given_proxies" | install -m 600 /dev/stdin "$etc/proxy.env"
     say "Registering this host"
-    nannyagent register --if-needed --as-member --qr
+    nannyagent register --if-needed --as-member --qr ${move:+"$move"}
     systemctl enable --quiet nannyagent
     systemctl restart nannyagent
     say "Checking this host"
@@ -264,8 +269,11 @@ main() {
 
     printf %s "$server" | grep -zqxE 'https?://[][A-Za-z0-9._:/-]+' ||
         fail "--server must be the server's address, such as https://nanny.example.com" 2
-    if names_a_server && ! config_has -F "$server" && ! moves_to_https; then
-        fail "$etc/config.yml names another server than $server. Use that address with --server, or --uninstall first."
+    is_new_address=''
+    if names_a_server && ! config_has -F "$server"; then
+        [ -n "$move" ] || moves_to_https || is_pinned_server ||
+            fail "$etc/config.yml names another server than $server. Use that address with --server, or add --move to switch."
+        is_new_address=yes
     fi
     check_authority
     check_key

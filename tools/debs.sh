@@ -145,6 +145,7 @@ files_of_nannyorleans() {
     install deploy/settings.sh "$root$home/"
     install "$own/nanny-api.sh" "$root/usr/bin/nanny-api"
     name=nanny-api add_manual help_of "$root/usr/bin/nanny-api"
+    install -Dm 644 -t "$root/usr/share/nannyorleans" deploy/haproxy/haproxy.cfg deploy/nginx/nginx.conf deploy/monitoring/*
     add_unit nanny-api.service "$paths; s|^Type=simple|Type=notify\nTimeoutStartSec=30min|"
     add_unit nanny-backup.service "$paths"
     add_unit nanny-backup.timer "$paths"
@@ -217,16 +218,18 @@ make_image() {
     say "The image"
     need_packages mmdebstrap jq
     # Unlike debootstrap, it also installs the security updates since Debian's last point release.
-    unshare --mount mmdebstrap --mode=root --format=directory --variant=minbase --include=ca-certificates bookworm "$root" </dev/null ||
-        stop "mmdebstrap could not make the image's Debian."
+    unshare --mount mmdebstrap --mode=root --format=directory --variant=minbase --include=ca-certificates,tzdata,postgresql-client \
+        trixie "$root" </dev/null || stop "mmdebstrap could not make the image's Debian."
     rm -rf "$root"/var/cache/apt/archives/*.deb "$root"/var/lib/apt/lists/* "$root"/etc/{hostname,resolv.conf}
     cp -a "$staging/nannyorleans-amd64/usr/lib/nannyorleans/packaged" "$root/opt/nannyorleans"
+    install deploy/ready.sh "$root/usr/local/bin/nanny-ready"
     install -d -m 700 -o 1654 -g 1654 "$root/var/lib/nannyorleans"
     mkdir "$archive"
     tar --numeric-owner --sort=name --exclude './dev/*' -C "$root" -cf "$archive/layer.tar" .
     jq -n --arg layer "sha256:$(sha256sum <"$archive/layer.tar" | cut -c 1-64)" '{
         architecture: "amd64", os: "linux", rootfs: { type: "layers", diff_ids: [$layer] },
-        config: { User: "1654:1654", Entrypoint: ["/opt/nannyorleans/nanny-api"], Env: ["NANNY_Silo__DataDirectory=/var/lib/nannyorleans"],
+        config: { User: "1654:1654", Entrypoint: ["/opt/nannyorleans/nanny-api"],
+            Env: ["PATH=/usr/local/bin:/usr/bin", "NANNY_Silo__DataDirectory=/var/lib/nannyorleans"],
             ExposedPorts: { "8090/tcp": {} }, Volumes: { "/var/lib/nannyorleans": {} } } }' >"$archive/config.json"
     jq -n --arg tag "nannyorleans:${version//\~/-}" '[{ Config: "config.json", RepoTags: [$tag], Layers: ["layer.tar"] }]' \
         >"$archive/manifest.json"

@@ -17,7 +17,7 @@ free_licences='MIT|Apache-2[.]0|BSD-2-Clause|BSD-3-Clause|PostgreSQL|OFL-1[.]1'
 test_licences="$free_licences|MPL-2[.]0"
 
 # What makes a client of the REST API in the end-to-end tests, and what that needs.
-generator_lock=tests/EndToEnd.Tests/GeneratedClient/package-lock.json
+npm_locks=(tests/EndToEnd.Tests/*/package-lock.json)
 
 # docs/development/dependencies.md as it has to be, by what was restored last.
 dependencies() {
@@ -36,7 +36,7 @@ dependencies() {
     echo
     package_table false
     # Of the npm packages those that are asked for by name; lint looks at the licences of the rest, too.
-    jq -r '.packages as $all | $all[""].dependencies | keys[] | $all["node_modules/" + .] as $one | "| \(.) | \($one.version) | \($one.license) | NannyOrleans.EndToEnd.Tests |"' "$generator_lock"
+    jq -r '.packages as $all | $all[""].dependencies | keys[] | $all["node_modules/" + .] as $one | "| \(.) | \($one.version) | \($one.license) | NannyOrleans.EndToEnd.Tests |"' "${npm_locks[@]}"
 }
 
 # package_table DELIVERED: the packages of the projects in src, or those of all others that are not among them.
@@ -83,7 +83,7 @@ words_of() { sed 's/\[[.]\]/./g; s/|/, /g' <<<"$1"; }
 certain() { awk -F ' *[|] *' '/^[|]/ { print $2, ($5 ~ /[Nn]anny/ ? $3 : ""), $4 }' | LC_ALL=C sort -u; }
 
 # Whether an npm package has a licence that is none for tests; prints which.
-unfree_generator() { jq -r '.packages | del(.[""]) | to_entries[] | "\(.key): \(.value.license // "not said")"' "$generator_lock" | grep -vE ": ($test_licences|ISC|Python-2[.]0)$"; }
+unfree_generator() { jq -r '.packages | del(.[""]) | to_entries[] | "\(.key): \(.value.license // "not said")"' "${npm_locks[@]}" | grep -vE ": ($test_licences|ISC|Python-2[.]0)$"; }
 
 # unfree LICENCES: whether a package in the tables has none of them; prints which.
 unfree() { grep -E '^[|]' | grep -vE "^[|] Package|^[|]---|[|] ($1) [|]"; }

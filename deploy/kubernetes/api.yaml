@@ -1,11 +1,11 @@
-# Api: where agents, people and programs connect. Any of them answers anything.
+# Three identical servers. They find each other through the database, and any of them answers any request.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: api
   labels: { app.kubernetes.io/name: api, app.kubernetes.io/part-of: nannyorleans }
 spec:
-  replicas: 2
+  replicas: 3
   # One by one: the next when the last can work.
   strategy: { type: RollingUpdate, rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } }
   minReadySeconds: 10
@@ -20,7 +20,7 @@ spec:
       automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
-        runAsUser: 1654 # the user of .NET's images
+        runAsUser: 1654 # the user of the release image
         fsGroup: 1654
         seccompProfile: { type: RuntimeDefault }
       topologySpreadConstraints:
@@ -31,18 +31,21 @@ spec:
             matchLabels: { app.kubernetes.io/name: api }
       containers:
         - name: api
-          image: nannyorleans/api
+          image: nannyorleans
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           ports:
             - { name: http, containerPort: 8090 }
+            - { name: silo, containerPort: 11111 }
           envFrom:
             - configMapRef: { name: nannyorleans }
           env:
             - name: NANNY_Silo__Postgres
               valueFrom: { secretKeyRef: { name: nannyorleans, key: postgres } }
+            - name: NANNY_Silo__Address
+              valueFrom: { fieldRef: { fieldPath: status.podIP } }
             # Told to stop, it goes on for as long as the services take to hear of it.
             - { name: NANNY_Health__StopDelaySeconds, value: "5" }
           # It waits for its database. Ended after a quarter of an hour, it is started again at once: the kubelet's pauses, which grow up to

@@ -7,31 +7,6 @@ spec:
   podSelector: {}
   policyTypes: [Ingress]
 ---
-# Silos' ports know no passwords: only silos and Api processes reach them.
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: silo
-spec:
-  podSelector:
-    matchLabels: { app.kubernetes.io/name: silo }
-  policyTypes: [Ingress]
-  ingress:
-    - from:
-        - podSelector:
-            matchLabels: { app.kubernetes.io/name: silo }
-        - podSelector:
-            matchLabels: { app.kubernetes.io/name: api }
-      ports:
-        - { port: silo }
-        - { port: gateway }
-    # Prometheus.
-    - from:
-        - namespaceSelector:
-            matchLabels: { kubernetes.io/metadata.name: monitoring }
-      ports:
-        - { port: health }
----
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -41,6 +16,11 @@ spec:
     matchLabels: { app.kubernetes.io/name: api }
   policyTypes: [Ingress]
   ingress:
+    - from:
+        - podSelector:
+            matchLabels: { app.kubernetes.io/name: api }
+      ports:
+        - { port: silo }
     - from:
         # Where the gateway's controller is.
         - namespaceSelector:

@@ -7,6 +7,11 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations: {summary: "NannyOrleans reports nothing, so it may send no notifications either."}
+      - alert: NannyOrleansServerMissing
+        expr: max(nanny_servers{nanny_server_status="missing"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Missing NannyOrleans servers: {{ $value }}. Run nannyctl server to see which."}
       - alert: NannyOrleansError
         expr: max by (nanny_alert_kind) (nanny_alerts{nanny_alert_severity="error"}) > 0
         labels: {severity: critical}

@@ -20,6 +20,8 @@ Run it again after a failure, or on a new host of the cluster: it does only what
   --repository URL   the apt repository (the one that this script is from)
   --watch-only       the hosts report and check, and refuse every change
   --update-commands  the hosts allow helper scripts and other update commands in guests
+  --restore BACKUP   rebuild a lost server from this backup directory, at its old address unless --ip names another
+  --new-server       replace a lost server without a backup; the agents keep their snapshots and their memory of rollbacks
 END
     [[ $program != create.sh ]] || echo 'Usage, as root on a Proxmox VE host: create.sh [OPTION...] nannyorleans_VERSION_ARCH.deb'
     cat <<END
@@ -48,12 +50,13 @@ read_options() {
     while [[ $# -gt 0 ]]; do
         case $1 in
             --id | --hostname | --cores | --memory | --disk | --storage | --bridge | --vlan | --ip | --dns | --template | \
-                --key | --repository)
+                --key | --repository | --restore)
                 [[ $# -gt 1 ]] || fail "$1 needs a value. See --help" 2
                 set[${1#--}]=$2
                 shift
                 ;;
             --watch-only | --update-commands) for_hosts+=("$1") ;;
+            --new-server) set[new-server]=yes ;;
             --yes | -y) yes=yes ;;
             --help | -h) usage; exit ;;
             -*) fail "Unknown option: $1. See --help" 2 ;;
@@ -99,7 +102,7 @@ choose_container() {
     choose disk 8 "$number" 'a number of GiB'
     choose storage "$(suggest_storage)" "$disks" "one of ${disks//|/, }"
     choose bridge vmbr0 "$name" "a bridge's name"
-    choose ip dhcp 'dhcp|[0-9.]+/[0-9]+(,gw=[0-9.]+)?' 'dhcp or ADDRESS/BITS,gw=GATEWAY'
+    choose ip "${old_network:-dhcp}" 'dhcp|[0-9.]+/[0-9]+(,gw=[0-9.]+)?' 'dhcp or ADDRESS/BITS,gw=GATEWAY'
     choose vlan '' '([1-9][0-9]{0,3})?' 'a number from 1 to 4094'
     [[ ${set[vlan]:-1} -le 4094 ]] || fail "--vlan must be a number from 1 to 4094. Nothing was made." 2
     choose dns '' "($server(,$server)*)?" 'IP addresses with commas between them'
@@ -171,7 +174,8 @@ mask_networkd_wait() {
 
 create_from_package() {
     [[ $(dpkg-deb --field "$package" Package 2>/dev/null) == nannyorleans ]] || fail "Name the server's package file. See --help" 2
-    [[ -z ${set[key]:-}${set[repository]:-}${for_hosts[*]} ]] || fail "With a package file, no host is connected. See --help" 2
+    [[ -z ${set[key]:-}${set[repository]:-}${set[restore]:-}${set[new-server]:-}${for_hosts[*]} ]] ||
+        fail "With a package file, no host is connected and no backup restored. See --help" 2
     command -v pct >/dev/null || fail "Run this as root on a Proxmox VE host."
     questions='id hostname cores memory disk storage bridge ip'
     choose_container
@@ -224,10 +228,39 @@ check_key() {
 
 server_of_this_host() { { nannyagent status 2>/dev/null || true; } | sed -n 's/^config: .*, api_url //p'; }
 
+ip_in() { sed -nE 's|^https?://([0-9.]+)[:/].*|\1|p' <<<"$1"; }
+
+# find_old_network URL: the lost server's address as --ip takes it, if that is on this host's own network and nothing else has it now.
+find_old_network() {
+    local old device bits gateway
+    old=$(ip_in "$1")
+    [[ -n $old && -z ${set[vlan]:-} ]] && ! ping -c 1 -W 2 "$old" >/dev/null 2>&1 || return 0
+    device=$(ip -4 route get "$old" 2>/dev/null | sed -nE '/ via /d; s/.* dev ([^ ]+) .*/\1/p') || true
+    [[ $device == "${set[bridge]:-vmbr0}" ]] || return 0
+    bits=$(ip -4 route show match "$old" dev "$device" | sed -nE 's|^[0-9.]+/([0-9]+) .*|\1|p' | sort -n | tail -n 1)
+    gateway=$(ip -4 route show default dev "$device" | sed -nE 's/.*via ([0-9.]+).*/\1/p' | head -n 1)
+    [[ -z $bits ]] || old_network=$old/$bits${gateway:+,gw=$gateway}
+}
+
+check_backup() {
+    local backup=${set[restore]}
+    [[ -z ${set[new-server]:-} ]] || fail "Use either --restore or --new-server." 2
+    [[ -f $backup/backup.json ]] || fail "--restore must name one backup: a directory with the file backup.json. Nothing was made." 2
+    [[ -f $backup/grains.db ]] || fail "$backup is not a backup of a server on SQLite. For PostgreSQL, see Large fleets in the manual." 2
+}
+
 plan_container() {
     local known answer
     known=$(server_of_this_host)
-    [[ -z $known ]] || fail "This host is connected to $known already. To leave that server, run its install.sh with --uninstall first."
+    if [[ -n $known ]]; then
+        [[ -n ${set[restore]:-}${set[new-server]:-} ]] || fail "This host is connected to $known already.
+If that server is lost, add --restore with its backup, or --new-server if you have none."
+        # Two servers with the same data would both send work.
+        if [[ -n ${set[restore]:-} ]] && curl -fsk --max-time 10 --noproxy '*' -o /dev/null "${known%%,*}healthz"; then
+            fail "The server at $known still answers. Stop it first. Nothing was made."
+        fi
+        find_old_network "$known"
+    fi
     check_key
     questions=ip
     [[ $(storages rootdir) != *'|'* ]] || questions='storage ip'
@@ -236,8 +269,12 @@ plan_container() {
     cat <<END
 Container $id (${set[hostname]}) gets ${set[cores]} core(s), ${set[memory]} MiB of memory, ${set[disk]} GiB on ${set[storage]}, \
 and the address ${set[ip]} on ${set[bridge]}${set[vlan]:+ in VLAN ${set[vlan]}}.${set[dns]:+ It uses ${set[dns]} for DNS.}
-Each host of this cluster gets an agent, which runs as root. No update is installed until you say so.
 END
+    if [[ -n ${set[restore]:-} ]]; then
+        echo "It gets the data of ${set[restore]}. Schedules stay paused until you resume them."
+    else
+        echo "Each host of this cluster gets an agent, which runs as root. No update is installed until you say so."
+    fi
     [[ -z $yes ]] || return 0
     read -rp "Go on? [Y/n]: " answer </dev/tty
     [[ ${answer,,} =~ ^(y|yes|)$ ]] || fail "Nothing was made. --help lists what you can choose."
@@ -262,7 +299,8 @@ install_server() {
         echo "deb [signed-by=/etc/apt/keyrings/nannyorleans.gpg] $1 ./" >/etc/apt/sources.list.d/nannyorleans.list
         apt_get update --error-on=any
         apt_get install nannyctl
-        apt_get install nannyorleans' "$repository" "$(base64 -w 0 "$work/key.gpg")" ||
+        export NANNY_INSTALL_WITHOUT_START="$3"
+        apt_get install nannyorleans' "$repository" "$(base64 -w 0 "$work/key.gpg")" "${set[restore]:+yes}" ||
         fail "apt could not install the server; see above. The container must reach Debian's servers and $repository."
 }
 
@@ -278,8 +316,10 @@ wait_for_server() {
 This host does not reach $url. Check the firewall, and the server's log: pct exec $id -- journalctl -u nanny-api"
         sleep 2
     done
-    authority=$(openssl x509 -in "$work/authority.pem" -outform der | sha256sum | cut -c 1-64)
+    authority=$(fingerprint_of "$work/authority.pem")
 }
+
+fingerprint_of() { openssl x509 -in "$1" -outform der | sha256sum | cut -c 1-64; }
 
 # Fails when the first password is no longer valid. Neither the password nor the token is ever in a list of processes.
 sign_in() {
@@ -298,6 +338,33 @@ read_password() {
 # Steps that must not be repeated leave a file beside the server's settings.
 marks() { inside 'cd /etc/nannyorleans; echo setup-*'; }
 mark() { inside ": >/etc/nannyorleans/setup-$1"; }
+
+# An existing server's data is never replaced: only a container that this script has made for the restore gets the backup.
+begin_restore() {
+    inside 'mkdir -p /etc/nannyorleans'
+    [[ $(marks) != *setup-restoring* ]] || return 0
+    if [[ $(inside 'ls /var/lib/nannyorleans 2>/dev/null || true') == *.pem* ]]; then
+        is_begun=''
+        fail "Container $id has a server already. Copy the backup into it, and run there: nanny-api restore DIRECTORY --replace" 2
+    fi
+    mark restoring
+}
+
+# shellcheck disable=SC2016 # for the container's shell to expand
+restore_backup() {
+    [[ $(marks) != *setup-restored* ]] || return 0
+    say "Restoring ${set[restore]}"
+    tar -C "${set[restore]}" -c . | inside '
+        copy=/var/backups/nannyorleans/given-to-setup
+        rm -rf "$copy"
+        mkdir -m 700 "$copy"
+        tar -C "$copy" -x --no-same-owner
+        nanny-api restore "$copy" --replace </dev/null
+        rm -r "$copy"' || fail "The backup could not be restored; see above."
+    mark protected
+    mark connected
+    mark restored
+}
 
 # It is done once: a protection that a person has set, changed or removed since stays so.
 turn_protection_on() {
@@ -337,13 +404,28 @@ approve_this_host() {
     done
 }
 
+is_pinned() { [[ $(fingerprint_of /etc/nannyagent/authority.pem 2>/dev/null) == "$authority" ]]; }
+
 # Once all hosts were connected, a run is only for its own host. What a person has allowed or removed on a host since stays so.
 connect_hosts() {
     local known options=("${for_hosts[@]}")
     known=$(server_of_this_host)
-    [[ -z $known || $known == *"$url"* ]] || fail "The agent of this host uses $known, but the server is at $url. No host was changed.
-If DHCP has changed the address, give container $id its old address again, on Proxmox VE's page Network.
-If that is your own name for the server, connect further hosts with the command under Settings, Agents."
+    if [[ -n ${set[restore]:-} && $known == *"//$address:"* ]]; then
+        echo "The agents reconnect by themselves within a few minutes."
+        return
+    fi
+    if [[ -n $known && $known != *"$url"* ]]; then
+        if [[ -n ${set[new-server]:-} ]]; then
+            options+=(--move)
+        elif [[ -z $(ip_in "$known") ]] || ! is_pinned; then
+            echo "The agent of this host uses $known, but the server is at $url. No host was changed."
+            echo "If that is your own name for the server, point it at $address. To connect hosts, use the command under Settings, Agents."
+            [[ -n ${set[restore]:-} ]] || exit 1
+            return
+        fi
+        echo "The server has a new address. On one host of each other cluster, run the command under Settings, Agents with --all-nodes."
+        done_before=''
+    fi
     say "Connecting the hosts"
     if [[ $done_before != *setup-connected* ]]; then
         options+=(--all-nodes)
@@ -393,6 +475,7 @@ set_up() {
     [[ $key =~ ^[0-9a-f]{64}$ ]] || fail "--key must be the fingerprint of the release key, which has 64 digits. See --help" 2
     [[ $repository =~ ^https?://[][A-Za-z0-9._~%+:/-]+$ ]] || fail "--repository must be the address of the apt repository. See --help" 2
     command -v pct >/dev/null || fail "Run this as root on a Proxmox VE host."
+    [[ -z ${set[restore]:-} ]] || check_backup
     work=$(mktemp -d)
     trap at_exit EXIT
     trap 'exit 1' INT TERM HUP
@@ -407,7 +490,9 @@ set_up() {
     state=$(its_pct status "$id")
     [[ $state == *running* ]] || its_pct start "$id"
     wait_for_address
+    [[ -z ${set[restore]:-} ]] || begin_restore
     install_server
+    [[ -z ${set[restore]:-} ]] || restore_backup
     wait_for_server
     read_password
     done_before=$(marks)
@@ -417,7 +502,7 @@ set_up() {
 
 main() {
     declare -gA set=()
-    program=setup.sh package='' yes='' for_hosts=() id='' other_node='' authority='' password='' is_begun=''
+    program=setup.sh package='' yes='' for_hosts=() id='' other_node='' authority='' password='' is_begun='' old_network=''
     [[ $0 != *create.sh ]] || program=create.sh
     read_options "$@"
     if [[ $program == create.sh ]]; then

@@ -64,6 +64,11 @@ if (BackupVerbs.Is(args))
     return await BackupVerbs.Run(args);
 }
 
+if (args is [PostgresMoveVerb.Verb, ..])
+{
+    return await PostgresMoveVerb.Run(args);
+}
+
 if (KeyRotationVerb.Is(args))
 {
     return await KeyRotationVerb.Run(args);
@@ -157,7 +162,7 @@ static WebApplication Build(string[] args)
     app.UseRouting();
     app.UseSecurityHeaders();
     app.Use(app.Services.GetRequiredService<PlainPort>().LetIn);
-    app.UseForwardedHeaders();
+    app.UseTrustedProxies();
     app.UseExceptionHandler();
     app.UseStatusCodePages();
     app.UseRegistrationLimits(limits);

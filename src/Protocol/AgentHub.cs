@@ -46,4 +46,7 @@ public static class AgentHub
 
     /// <summary>Server to agent, one <see cref="Inventories.Discover"/>: a whole inventory at once. A lost one is asked again by the person.</summary>
     public const string Discover = "Discover";
+
+    /// <summary>Server to agent, one <see cref="DataMark"/>: before the first job of a connection, and whenever it has changed.</summary>
+    public const string KeepMark = "KeepMark";
 }

@@ -35,6 +35,7 @@ namespace NannyOrleans.Protocol;
 [JsonSerializable(typeof(JobReport))]
 [JsonSerializable(typeof(JobOutput))]
 [JsonSerializable(typeof(Diagnosis))]
+[JsonSerializable(typeof(DataMark))]
 [JsonSerializable(typeof(Protections.RollbackReport))]
 public sealed partial class ProtocolJson : JsonSerializerContext
 {

@@ -42,6 +42,22 @@ public static class ServerProcess
         }
     }
 
+    /// <summary>Runs a command such as <c>backup</c>.</summary>
+    /// <returns>The process's exit code: 0 when it is done, 1 when it failed for a reason that is not a bug.</returns>
+    public static async Task<int> RunCommand(Func<Task> command)
+    {
+        try
+        {
+            await command();
+            return 0;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException || Reason(failure) is not null)
+        {
+            await Console.Error.WriteLineAsync($"{AppDomain.CurrentDomain.FriendlyName}: {Reason(failure) ?? failure.Message}");
+            return 1;
+        }
+    }
+
     /// <summary>Waits for the server's end, from when it is told to stop no longer than it may take: where the database is away, a silo would try for minutes to write down that it goes.</summary>
     private static async Task<int> Stopped(Task running, CancellationToken stopping)
     {
@@ -77,6 +93,8 @@ public static class ServerProcess
     internal static string? Reason(Exception failure) => failure switch
     {
         OptionsValidationException invalid => string.Join(" ", invalid.Failures),
+        DbException { SqlState: "26000" or "42P05" } => // a prepared statement is missing, or is another client's
+            $"{failure.Message}. If PgBouncer is in front of the database, set pool_mode = session.",
         CannotStartException or DbException or SocketException => failure.Message,
         IOException { InnerException: not null } => failure.Message, // Kestrel's: an address that is in use
         InvalidDataException { InnerException: FormatException json } => // of appsettings.json

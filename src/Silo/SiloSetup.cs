@@ -23,6 +23,7 @@ using NannyOrleans.Silo.FeatureLevels;
 using NannyOrleans.Silo.Forges;
 using NannyOrleans.Silo.Health;
 using NannyOrleans.Silo.History;
+using NannyOrleans.Silo.Members;
 using NannyOrleans.Silo.Notifications;
 using NannyOrleans.Silo.Reboots;
 using NannyOrleans.Silo.Signing;
@@ -69,6 +70,11 @@ public static class SiloSetup
         var gateway = withGateway ? options.GatewayPort : 0;
         var database = options.OnPostgres ? builder.Services.AddPostgres(options) : null;
         DbDataSource storage = database is null ? GrainsOnSqlite(builder.Services, options) : database;
+        if (database is not null)
+        {
+            builder.Services.AddHostedService(_ => new JoinCheck(database, AddressOf(options)));
+        }
+
         AddTakeover(builder.Services, options); // after the tables' migration, and before the silo joins
         builder.UseOrleans(silo =>
         {
@@ -119,6 +125,7 @@ public static class SiloSetup
         builder.Services.AddSingleton<DependencyCache>().AddSingleton<JobProviders>();
         builder.Services.AddHostedService<UnfinishedWork>(); // after the silo, which it asks
         builder.Services.AddHostedService<RebootWatch>();
+        AddMembership(builder.Services, options, withGateway ? "silo" : "server");
         builder.Services.AddHostedService<FleetSurvey>();
         builder.Services.AddSingleton(ForgeOptions.Read(builder.Configuration)).AddHostedService<UpstreamReleasePoller>();
         FeedImports.AddTo(builder, options);
@@ -158,6 +165,7 @@ public static class SiloSetup
             client.Services.AddSerializer(Wire.AddWire);
             client.AddTelemetry(builder.Configuration);
         });
+        AddMembership(builder.Services, options, "api");
         if (database is not null)
         {
             builder.Services.AddHostedService<DepartureWatch>();
@@ -178,6 +186,7 @@ public static class SiloSetup
         services.AddSingleton<IDbContextFactory<HistoryDb>, PostgresHistoryFactory>();
         services.AddHostedService<DatabaseAwaited>();
         services.AddHostedService<HistoryMigration>();
+        services.AddHostedService(_ => new LeftoverSqliteCheck(options, database));
         services.AddHostedService<InstallationKeys>();
         return database;
     }
@@ -203,7 +212,8 @@ public static class SiloSetup
         services.AddDatabaseCheck("The database of the history", options.OnPostgres, (provider, stop) => provider.GetRequiredService<IDbContextFactory<HistoryDb>>().CreateDbContextAsync(stop));
         services.AddSingleton<AuditAppending>();
         services.AddSingleton<HistoryWrites>();
-        services.AddSingleton<RefusedWrites>();
+        services.AddSingleton(new RefusedWrites(options.OnPostgres ? null : options.DataDirectory));
+        services.AddSingleton<IStorageRoom>(provider => provider.GetRequiredService<RefusedWrites>()).AddSingleton<UnstoredMessages>();
         services.AddHealthChecks().AddCheck<RefusedWrites>("writes");
         services.AddSingleton<OperationHistory>();
         services.AddSingleton<IOperationHistory>(provider => provider.GetRequiredService<OperationHistory>());
@@ -228,6 +238,13 @@ public static class SiloSetup
         services.AddSingleton<MetricsHistory>();
         services.AddSingleton<IMetricsHistory>(provider => provider.GetRequiredService<MetricsHistory>());
         services.AddHostedService(provider => provider.GetRequiredService<MetricsHistory>());
+    }
+
+    private static void AddMembership(IServiceCollection services, SiloOptions options, string role)
+    {
+        services.AddSingleton<DataWatch>();
+        services.AddHostedService(provider => ActivatorUtilities.CreateInstance<RewindWatch>(provider, options));
+        services.AddHostedService(provider => ActivatorUtilities.CreateInstance<MemberReports>(provider, options, role));
     }
 
     private static void AddTakeover(IServiceCollection services, SiloOptions options)

@@ -221,6 +221,7 @@ public sealed class ChaosTests
         var keptOnPurpose = trace.KeptOnPurpose(Shops.Groups, judge.CutOff()).Concat(judge.FirstOfLastGoodRun(Shops.Groups)).ToHashSet();
         await protectedWork.ScoreLeftovers(score, keptOnPurpose, [real, generated], AllGuests);
         ScoreReboots(score, real, records, referee);
+        score.None("false-rewinds", "times", await Ask(plane, """SELECT "Detail" FROM audit_log WHERE "Action" = 'detect-data-loss'"""));
         await protectedWork.ScoreDeliveries(score, trace);
         protectedWork.ScoreWork(score, judge, trace);
         var figures = score.ToString();

@@ -39,7 +39,10 @@ internal sealed class ShopWork(ControlPlane plane, int seed)
                 $$"""{"name":"{{group.Name}}","names":[{{names}}],"max_unavailable":{{group.MaxUnavailable}}}""");
             await Save(
                 HttpMethod.Put, $"/api/protections/group:{group.Name}",
-                $$"""{"method":"snapshot","tries":2,"settle_seconds":0,"look_again_seconds":120,"keep_days":{{group.KeepDays}}}""");
+                $$"""
+                {"method":"snapshot","rollback":"with-data","tries":2,"settle_seconds":0,"look_again_seconds":120,
+                 "keep_days":{{group.KeepDays}}}
+                """); // with data, because a shop writes its trace during the update
             await Save(HttpMethod.Put, $"/api/guest-settings/group:{group.Name}", Settings);
         }
 

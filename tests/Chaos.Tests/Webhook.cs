@@ -29,6 +29,9 @@ internal sealed class Webhook : IDisposable
 
     public string Url { get; }
 
+    /// <summary>True to accept every request.</summary>
+    public bool IsReliable { get; init; }
+
     public Received[] Received => [.. received];
 
     /// <summary>The alerts of the messages that it has taken.</summary>
@@ -48,7 +51,7 @@ internal sealed class Webhook : IDisposable
             try
             {
                 var message = await JsonNode.ParseAsync(call.Request.InputStream);
-                var hasReceipt = received.Count % 5 is not 0;
+                var hasReceipt = IsReliable || received.Count % 5 is not 0;
                 received.Enqueue(new(message!, hasReceipt));
                 call.Response.StatusCode = hasReceipt ? 200 : 503;
                 call.Response.Close();

@@ -22,6 +22,7 @@ internal sealed class Balancer : IAsyncDisposable
         var now = TimeProvider.System.GetUtcNow();
         certificate = new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256).CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
         string[] behind = [servers[0].Authority, servers.Count > 1 ? servers[1].Authority : $"127.0.0.1:{NannyOrleans.Tests.Support.Port.Free()}"];
+        behind = [.. behind, behind[0]]; // the examples have three servers
         Program = new(name is "haproxy" ? HAProxy(behind, key) : Nginx(behind, key), new Dictionary<string, string> { ["NANNY_TLS"] = PathOf("tls.pem") });
     }
 
@@ -50,8 +51,9 @@ internal sealed class Balancer : IAsyncDisposable
     private string[] HAProxy(string[] servers, ECDsa key)
     {
         var config = OnLoopback(File.ReadAllText(Deployment.PathOf("haproxy/haproxy.cfg")), "bind ", 8443)
-            .Replace("api1:8090", servers[0], StringComparison.Ordinal)
-            .Replace("api2:8090", servers[1], StringComparison.Ordinal)
+            .Replace("server1:8090", servers[0], StringComparison.Ordinal)
+            .Replace("server2:8090", servers[1], StringComparison.Ordinal)
+            .Replace("server3:8090", servers[2], StringComparison.Ordinal)
             .Replace("maxconn 50000", "maxconn 100", StringComparison.Ordinal); // which takes fewer descriptors than there may be here
         File.WriteAllText(PathOf("haproxy.cfg"), config);
         File.WriteAllText(PathOf("tls.pem"), $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}\n");
@@ -63,6 +65,7 @@ internal sealed class Balancer : IAsyncDisposable
         var config = OnLoopback(File.ReadAllText(Deployment.PathOf("nginx/nginx.conf")), "listen ", 443)
             .Replace("192.0.2.11:8090", servers[0], StringComparison.Ordinal)
             .Replace("192.0.2.12:8090", servers[1], StringComparison.Ordinal)
+            .Replace("192.0.2.13:8090", servers[2], StringComparison.Ordinal)
             .Replace("/etc/nginx/tls/", $"{directory}/", StringComparison.Ordinal)
             .Replace("/var/log/nginx/", $"{directory}/", StringComparison.Ordinal)
             .Replace("/run/nginx.pid", PathOf("nginx.pid"), StringComparison.Ordinal)

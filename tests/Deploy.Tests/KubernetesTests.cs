@@ -18,16 +18,15 @@ public sealed class KubernetesTests
         Assert.Equal(there.Except(["kustomization.yaml", "secret.example.yaml"]).Order(), named.Order());
     }
 
-    [Theory]
-    [InlineData("silo", "3")]
-    [InlineData("api", "2")]
-    public void A_deployments_parts_fit_together(string name, string replicas)
+    [Fact]
+    public void The_deployments_parts_fit_together()
     {
-        var deployment = Only("Deployment", name);
-        Assert.Equal(replicas, deployment.Text("spec.replicas"));
+        var deployment = Only("Deployment", "api");
+        Assert.Equal("3", deployment.Text("spec.replicas"));
         Assert.Equal(Labels(deployment.At("spec.selector.matchLabels")!), Labels(deployment.At("spec.template.metadata.labels")!).Intersect(Labels(deployment.At("spec.selector.matchLabels")!)));
 
         var container = Assert.Single(deployment.Items("spec.template.spec.containers"));
+        Assert.Equal("nannyorleans", container.Text("image"));
         var ports = Ports(deployment);
         foreach (var probe in (string[])["startupProbe", "livenessProbe", "readinessProbe"])
         {
@@ -50,7 +49,7 @@ public sealed class KubernetesTests
 
         var settings = Only("ConfigMap", container.Text("envFrom.0.configMapRef.name")!).Names("data");
         Assert.All(settings, setting => Assert.True(Deployment.Knows(setting), setting));
-        Assert.Equal("status.podIP", name is "api" ? "status.podIP" : container.Items("env").Single(one => one.Text("name") is "NANNY_Silo__Address").Text("valueFrom.fieldRef.fieldPath"));
+        Assert.Equal("status.podIP", container.Items("env").Single(one => one.Text("name") is "NANNY_Silo__Address").Text("valueFrom.fieldRef.fieldPath"));
         Assert.Equal(("true", "true"), (deployment.Text("spec.template.spec.securityContext.runAsNonRoot"), container.Text("securityContext.readOnlyRootFilesystem")));
     }
 
@@ -61,12 +60,12 @@ public sealed class KubernetesTests
         var selectors = all.SelectMany(one => one.Mappings()).Select(one => one.At("matchLabels")).OfType<YamlMappingNode>()
             .Where(labels => !labels.ToString().Contains("kubernetes.io/metadata.name", StringComparison.Ordinal))
             .Append(Only("Service", "api").At("spec.selector")!).ToArray();
-        Assert.True(selectors.Length >= 9, $"{selectors.Length}");
+        Assert.True(selectors.Length >= 6, $"{selectors.Length}");
         Assert.All(selectors, selector => Assert.Contains(deployments, one => Labels(selector).All(Labels(one.At("spec.template.metadata.labels")!).Contains)));
     }
 
     [Fact]
-    public void Silos_ports_are_open_to_silos_and_Api_processes_alone()
+    public void The_silos_port_is_open_to_the_other_servers_alone()
     {
         var everybody = Only("NetworkPolicy", "nobody");
         Assert.Empty(everybody.Names("spec.podSelector"));
@@ -79,8 +78,8 @@ public sealed class KubernetesTests
             Assert.All(policy.Items("spec.ingress").SelectMany(rule => rule.Items("ports")), port => Assert.Contains(port.Text("port"), ports));
         }
 
-        var rule = Assert.Single(Only("NetworkPolicy", "silo").Items("spec.ingress"), rule => rule.Items("ports").Any(port => port.Text("port") is "silo" or "gateway"));
-        Assert.Equal(["silo", "api"], rule.Items("from").Select(from => Assert.Single(Labels(from.At("podSelector.matchLabels")!)).Value));
+        var rule = Assert.Single(Only("NetworkPolicy", "api").Items("spec.ingress"), rule => rule.Items("ports").Any(port => port.Text("port") is "silo"));
+        Assert.Equal(["api"], rule.Items("from").Select(from => Assert.Single(Labels(from.At("podSelector.matchLabels")!)).Value));
     }
 
     [Fact]

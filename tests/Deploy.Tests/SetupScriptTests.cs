@@ -39,6 +39,8 @@ public sealed class SetupScriptTests : IDisposable
                 *apt_get*) [ ! -e apt-fails ] && : >installed ;;
                 *'nanny-api authority'*) cat authority.pem ;;
                 *journalctl*) echo "First administrator: user name 'admin', password 'first-one'. It is not shown again." ;;
+                *'ls /var/lib/nannyorleans'*) [ ! -e installed ] || echo audit.key silo-tls.pem ;;
+                *'nanny-api restore'*) tar -t >restored && [ ! -e restore-fails ] ;;
                 *'echo setup-'*) echo setup-* ;;
                 *': >/etc/nannyorleans/'*) local script=${*: -2:1}; : >"${script##*/}" ;;
             esac
@@ -49,10 +51,20 @@ public sealed class SetupScriptTests : IDisposable
                 */key.gpg) printf key >"${@: -2:1}" ;;
                 */install.sh) cp install.sh "${@: -2:1}" ;;
                 */connect/token) [ "$(cat)" = first-one ] && [ ! -e new-password ] && echo '{"access_token": "token"}' ;;
+                */healthz) [ -e installed ] || [ -e old-server-answers ] ;;
                 */protections) cat protections ;;
             esac
         }
-        export -f note dpkg dpkg-query nannyagent ssh pvesm pveam pvesh pct curl
+        ping() { [ -e address-is-taken ]; }
+        ip() {
+            case $* in
+                *' get '*) echo '192.0.2.7 dev vmbr0 src 192.0.2.1 uid 0' ;;
+                *' match '*) printf '%s\n' 'default via 192.0.2.254' '192.0.2.0/24 proto kernel' ;;
+                *) echo 'default via 192.0.2.254 onlink' ;;
+            esac
+        }
+        openssl() { command openssl "${@/#\/etc\/nannyagent\/authority.pem/pinned.pem}"; }
+        export -f ping ip openssl note dpkg dpkg-query nannyagent ssh pvesm pveam pvesh pct curl
         """;
 
     private const string Install = """
@@ -269,13 +281,68 @@ public sealed class SetupScriptTests : IDisposable
         Assert.DoesNotMatch("pct [a-z]+ 117", Calls);
     }
 
-    [Fact]
-    public async Task An_address_that_has_changed_is_named_and_no_host_is_changed()
+    [Theory]
+    [InlineData("https://192.0.2.8:8443/", true, 0)]
+    [InlineData("https://192.0.2.8:8443/", false, 1)]
+    [InlineData("https://nanny.example.com/", true, 1)]
+    public async Task The_cluster_follows_a_new_address_only_to_its_pinned_server_and_never_leaves_a_name(
+        string known, bool isPinned, int code)
     {
+        await Ends(0);
+        Put("agent", known);
+        Put("pinned.pem", isPinned ? await File.ReadAllTextAsync(directory.PathOf("authority.pem")) : "");
+
+        Assert.Contains(code is 0 ? "has a new address" : "No host was changed", await Ends(code));
+        Assert.Equal(code is 0, Calls.Contains($"{authority} --all-nodes", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_restore_takes_the_old_address_touches_no_host_and_goes_on_after_a_failure()
+    {
+        PutBackup();
+        Put("restore-fails");
+        Assert.Contains("Run the same line again", await Ends(1, "--restore backup"));
+        Assert.Contains("ip=192.0.2.7/24,gw=192.0.2.254 ", Calls);
+
+        File.Delete(directory.PathOf("restore-fails"));
+        Assert.Contains("reconnect by themselves", await Ends(0, "--restore backup"));
+        Assert.Contains("grains.db", await File.ReadAllTextAsync(directory.PathOf("restored")));
+        Assert.DoesNotMatch("pct create|install.sh|protections", Calls);
+
+        await Ends(0, "--restore backup");
+        Assert.DoesNotContain("nanny-api restore", Calls);
+    }
+
+    [Fact]
+    public async Task A_restore_never_replaces_a_server_or_runs_beside_one()
+    {
+        PutBackup();
+        Assert.Contains("backup.json", await Ends(2, "--restore ."));
+        Put("old-server-answers");
+        Assert.Contains("still answers", await Ends(1, "--restore backup"));
+        Assert.DoesNotContain("pct", Calls);
+
         Put("guests", Tagged);
+        Put("installed");
+        Assert.Contains("has a server already", await Ends(2, "--restore backup"));
+        Assert.DoesNotContain("nanny-api restore", Calls);
+    }
+
+    [Fact]
+    public async Task Without_a_backup_the_hosts_move_to_a_new_server()
+    {
         Put("agent", "https://192.0.2.8:8443/");
-        Assert.Contains("give container 117 its old address again", await Ends(1));
-        Assert.DoesNotContain("install.sh", Calls);
+        Put("address-is-taken");
+        await Ends(0, "--new-server");
+        Assert.Matches("(?s)ip=dhcp.*install.sh .* --move --all-nodes", Calls);
+    }
+
+    private void PutBackup()
+    {
+        Directory.CreateDirectory(directory.PathOf("backup"));
+        Put("backup/backup.json");
+        Put("backup/grains.db");
+        Put("agent", "https://192.0.2.7:8443/");
     }
 
     private void Put(string file, string text = "") => File.WriteAllText(directory.PathOf(file), text);

@@ -102,23 +102,38 @@ internal sealed partial class LabCluster(string directory) : IAsyncDisposable
         (await Inside(vmid, "cat", "/var/log/dpkg.log")).Split('\n').Count(line => line.Contains($" upgrade {package}:", StringComparison.Ordinal));
 
     /// <summary>Registers a host's agent, an administrator approving the code it shows. It reaches the server at <paramref name="url"/>, or at its own address.</summary>
-    public async Task Register(string host, Server server, string? url = null, string more = "")
+    public Task Register(string host, Server server, string? url = null, string more = "") =>
+        Register(host, url ?? server.Url, server.Approve, more);
+
+    /// <summary>The same for any server, and any way to approve the code.</summary>
+    public async Task Register(string host, string url, Func<string, Task> approve, string more = "")
     {
         Directory.CreateDirectory($"{RootOf(host)}/etc/nannyagent");
         await File.WriteAllTextAsync(
             $"{RootOf(host)}/etc/nannyagent/config.yml",
             $"""
-             api_url: {url ?? server.Url}
+             api_url: {url}
              proxmox_mode: true
              guest_discovery_interval: 10
              metrics_interval: 5
              {more}
 
              """);
-        await using var register = Agent(host, "register", "--api-url", url ?? server.Url);
-        await server.Approve(Code().Match(await register.Line("  code:")).Value);
+        await using var register = Agent(host, "register", "--api-url", url);
+        await approve(Code().Match(await register.Line("  code:")).Value);
         Assert.True(await register.Exit() is 0, register.Log);
     }
+
+    /// <summary>Runs another command of a host's agent, which must succeed; returns what it printed.</summary>
+    public async Task<string> AgentCommand(string host, params string[] arguments)
+    {
+        await using var command = Agent(host, arguments);
+        Assert.True(await command.Exit() is 0, command.Log);
+        return command.Log;
+    }
+
+    /// <summary>More variables for the agents that start from now on.</summary>
+    public (string Name, string Value)[] AgentVariables { get; set; } = [];
 
     /// <summary>Registers the agents of these hosts and starts them. Each waits some seconds for its approval, so all do at once.</summary>
     public async Task Connect(Server server, params string[] hosts)
@@ -186,7 +201,7 @@ internal sealed partial class LabCluster(string directory) : IAsyncDisposable
     private static Dictionary<string, string> Versions(string shown) => shown.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         .Select(line => line.Split(' ')).ToDictionary(part => part[0], part => part[1]);
 
-    private RunningProgram Agent(string host, params string[] arguments) => Agent(host, [], arguments);
+    private RunningProgram Agent(string host, params string[] arguments) => Agent(host, AgentVariables, arguments);
 
     private RunningProgram Agent(string host, IEnumerable<(string Name, string Value)> more, params string[] arguments) => new(
         [AgentProgram ?? BuiltProgram.Of("Agent"), "--root", RootOf(host), .. arguments],

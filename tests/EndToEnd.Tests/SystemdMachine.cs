@@ -25,6 +25,9 @@ internal sealed class SystemdMachine : IAsyncDisposable
     /// <summary>The file with which <c>nsenter --net</c> gets into its network.</summary>
     public string Network => $"{Path.GetDirectoryName(root)}/ns/net";
 
+    /// <summary>Where this machine sees its files.</summary>
+    public string Root => root;
+
     /// <summary>Boots one whose packages come from an own repository at <c>/srv/repo</c> alone. Its security archive is empty.</summary>
     /// <param name="server">The address of the agent's server; null for a machine with nothing of ours, and no .NET.</param>
     /// <param name="shared">Directories of this machine that are in that one, too, read-only, and where they are there.</param>
@@ -40,6 +43,13 @@ internal sealed class SystemdMachine : IAsyncDisposable
     {
         var lower = $"{(await DebianBase.Path("systemd")).Split(':')[0]}:{await DebianBase.Path("docker")}";
         return await Boot(lower, ["containerd.service", "docker.service", "docker.socket", "docker-registry.service"], server, []);
+    }
+
+    /// <summary>Boots one with a network of its own, in which Docker's engine may run.</summary>
+    public static async Task<SystemdMachine> BootAloneWithDocker(params (string Here, string There)[] shared)
+    {
+        var lower = $"{(await DebianBase.Path("systemd")).Split(':')[0]}:{await DebianBase.Path("docker")}";
+        return await Boot(lower, ["docker-registry.service"], null, shared, network: "empty");
     }
 
     private static async Task<SystemdMachine> Boot(

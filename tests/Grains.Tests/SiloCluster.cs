@@ -9,6 +9,7 @@ using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Dependencies;
 using NannyOrleans.Grains.FeatureLevels;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Scripts;
@@ -69,6 +70,7 @@ public sealed class SiloCluster : IAsyncLifetime
             silo.Services.AddSingleton<Instruments>();
             silo.Services.AddAnnouncer().AddPatchSettings().AddSingleton<ShownClusters>();
             silo.Services.AddSingleton<DependencyCache>().AddSingleton<JobProviders>();
+            silo.Services.AddSingleton(new DataMarks([1])).AddSingleton<DataWatch>();
             silo.Services.AddSingleton(new ScriptKeys(ECDsa.Create(ECCurve.NamedCurves.nistP256), ECDsa.Create(ECCurve.NamedCurves.nistP256), release: null));
         });
         builder.ConfigureClient(client => client.Services.AddSerializer(AddWire));

@@ -16,14 +16,14 @@ internal sealed class PrivatePostgres : IAsyncDisposable
     public const string Role = "nanny";
 
     private const string Programs = "/usr/lib/postgresql/15/bin";
-    private const string Ready = "database system is ready to accept connections";
+    private const string Ready = "database system is ready to accept";
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     private readonly string directory = Directory.CreateTempSubdirectory("nanny-postgres-").FullName;
-    private readonly string password = RandomNumberGenerator.GetHexString(32);
     private readonly IReadOnlyDictionary<string, string> settings;
     private readonly ConcurrentDictionary<string, Lazy<Task>> templates = new(StringComparer.Ordinal);
     private readonly List<string> log = [];
+    private string password = RandomNumberGenerator.GetHexString(32);
     private Process? process;
     private Task ended = Task.CompletedTask;
     private int databases;
@@ -75,6 +75,24 @@ internal sealed class PrivatePostgres : IAsyncDisposable
             await server.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Starts a streaming replica, which is asynchronous unless this server has <c>synchronous_standby_names</c>.</summary>
+    public async Task<PrivatePostgres> StartReplica(int port)
+    {
+        var replica = new PrivatePostgres(int.Parse(settings["max_connections"], CultureInfo.InvariantCulture), null)
+        {
+            password = password,
+            Port = port,
+        };
+        if (Environment.IsPrivilegedProcess)
+        {
+            await Run("chown", ["postgres:", replica.directory]);
+        }
+
+        await Run(AsOwner($"{Programs}/pg_basebackup", "-h", directory, "-p", $"{Port}", "-U", "postgres", "-D", replica.Data, "-RNcfast"));
+        await replica.Start();
+        return replica;
     }
 
     /// <summary>How <see cref="Role"/> connects to a database: for Npgsql.</summary>

@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Exceptions;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Protocol.Inventories;
@@ -67,6 +68,26 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         await Later(TimeSpan.FromMinutes(31));
         await fleet.OpenAlerts("patch-failed", 0);
         Assert.Null((await Row()).UpdateFailure);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_guest_of_another_server_or_of_the_database_is_never_rolled_back_automatically(bool isDatabase)
+    {
+        const string Mac = "bc:24:11:00:00:82";
+        fleet.Agents[0].Host.Says = report => report with
+        {
+            Guests = [report.Guests![0] with { Networks = [new("net0", Mac, "vmbr0", null)], Addresses = ["192.0.2.82"] }],
+        };
+        await fleet.ConnectHosts();
+        var other = new MemberReport(new("other", "server") { Macs = isDatabase ? [] : [Mac] }, "1", isDatabase ? ["192.0.2.82"] : []);
+        await fleet.Grains.Servers().Report(other);
+
+        await fleet.End(await fleet.Install("web"));
+
+        var order = fleet.Done.Last(work => work.Job is PatchJob).Job.Protection!;
+        Assert.Equal((RollbackRule.Never, true), (order.Policy.Rollback, order.HoldsServer));
     }
 
     [Fact]

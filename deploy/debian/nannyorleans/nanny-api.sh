@@ -1,19 +1,153 @@
 #!/bin/sh
 # Runs one of the server's commands as the server's user, with the server's settings.
 set -eu
-case ${1:-} in
-    backup | restore | migrate | audit | rotate-script-keys | reset-password | authority) ;;
-    *)
-        echo 'Usage, as root: nanny-api backup DIRECTORY | restore DIRECTORY | migrate | audit verify | rotate-script-keys'
-        echo '                nanny-api reset-password NAME [--remove-second-factor] | authority [--fingerprint]'
-        [ "${1:-}" = --help ] || exit 2
-        exit
-        ;;
+umask 077
+program=/usr/lib/nannyorleans/current/nanny-api settings=/etc/nannyorleans/nannyorleans.env
+keys='token-signing.pem token-encryption.key script-catalogue.pem script-custom.pem silo-tls.pem audit.key'
+
+usage() {
+    echo 'Usage, as root: nanny-api backup DIRECTORY | restore DIRECTORY [--replace] | migrate | audit verify | rotate-script-keys'
+    echo '                nanny-api reset-password NAME [--remove-second-factor] | authority [--fingerprint]'
+    echo '                nanny-api move-to-postgres [--address ADDRESS] | join-data | join [--address ADDRESS]'
+    exit "$1"
+}
+
+fail() { printf 'nanny-api: %s\n' "$1" >&2; exit "${2:-1}"; }
+
+# run [OPTION...] COMMAND...: with options of systemd-run, which win over the unit's.
+run() {
+    /usr/lib/nannyorleans/settings.sh /run/nannyorleans/api.env "$settings" /etc/nannyorleans/api.env
+    for file in $(systemctl show --property EnvironmentFiles --value nanny-api | sed 's/ (ignore_errors=.*//' | tac); do
+        set -- --property "EnvironmentFile=-$file" "$@"
+    done
+    systemd-run --quiet --pipe --wait --collect --uid nannyorleans --working-directory /var/backups/nannyorleans \
+        --property "$(systemctl show --property Environment nanny-api)" "$@"
+}
+
+value_of() { run /usr/bin/env </dev/null | sed -n "s/^$1=//Ip" | tail -n 1; }
+assignment() { printf '%s="%s"\n' "$1" "$(printf %s "$2" | sed 's/[\\"$`]/\\&/g')"; }
+
+# save_settings FILE: the server's settings become that file, with the lines of $work/added in place of its own.
+save_settings() {
+    names=$(cut -d = -f 1 "$work/added" | paste -sd '|')
+    { grep -aviE "^ *($names) *=" "$1" || true; cat "$work/added"; } >"$settings.new"
+    sync "$settings.new"
+    mv "$settings.new" "$settings"
+}
+
+check_editable() {
+    [ -e "$settings" ] || : >"$settings"
+    [ "$(tr -cd '\000' <"$settings" | wc -c)" -eq 0 ] || fail "$settings is not in UTF-8. Save it as UTF-8, and try again."
+}
+
+# The address at which the other servers reach this one.
+read_address() {
+    case $#,${1:-} in
+        0,) address=$(hostname -I | tr ' ' '\n' | grep -m 1 -E '^[0-9.]+$') || fail "This machine has no IPv4 address. Add --address." ;;
+        2,--address) address=$2 ;;
+        *) usage 2 ;;
+    esac
+    printf %s "$address" | grep -zqxE '[A-Za-z0-9._:-]+' || fail "--address must be an IP address or a name of this machine." 2
+}
+
+# The server waits for its database for ever, and so would systemctl.
+start_server() {
+    echo "Starting the server ..."
+    if ! timeout 180 systemctl start nanny-api; then
+        journalctl --unit nanny-api --lines 10 --output cat --no-pager >&2 || true
+        fail "The server has not started; see above. It keeps trying."
+    fi
+    if systemctl --quiet is-enabled nanny-backup.timer; then systemctl start nanny-backup.timer; fi
+}
+
+# Whatever ends this script, the server runs again if it ran before.
+stop_server() {
+    if systemctl --quiet is-active nanny-api; then trap 'rm -rf "$work"; systemctl start --no-block nanny-api' EXIT; fi
+    systemctl stop nanny-api
+}
+
+remind_of_client() {
+    command -v pg_dump >/dev/null || echo "The nightly backup and package upgrades need pg_dump. Run: apt install postgresql-client"
+}
+
+restore() {
+    case " $* " in *' --replace '*) replaces=yes && stop_server ;; *) replaces='' ;; esac
+    # A backup that root has copied back belongs to root.
+    run --property AmbientCapabilities=CAP_DAC_READ_SEARCH "$program" restore "$@"
+    [ -z "$replaces" ] || start_server
+}
+
+move_to_postgres() {
+    read_address "$@"
+    check_editable
+    connection=$(value_of NANNY_Silo__Postgres)
+    if [ -z "$connection" ]; then
+        # Not an argument, because everybody on this machine could read its password.
+        [ ! -t 0 ] || printf 'Connection string, such as Host=db;Database=nanny;Username=nanny;Password=secret: ' >&2
+        IFS= read -r connection || [ -n "$connection" ] || fail "Give the connection string on standard input." 2
+    fi
+    assignment NANNY_Silo__Postgres "$connection" >"$work/added"
+    if [ $# -gt 0 ] || [ -z "$(value_of NANNY_Silo__Address)" ]; then assignment NANNY_Silo__Address "$address" >>"$work/added"; fi
+    stop_server
+    run --property "EnvironmentFile=$work/added" "$program" move-to-postgres </dev/null
+    save_settings "$settings"
+    [ "$(value_of NANNY_Silo__Postgres)" = "$connection" ] ||
+        fail "Another file in /etc/nannyorleans overrides NANNY_Silo__Postgres. Remove that line, and run this again."
+    start_server
+    echo "This server now uses PostgreSQL. Other servers reach it at $(value_of NANNY_Silo__Address), so keep that address fixed."
+    remind_of_client
+}
+
+print_join_data() {
+    [ ! -t 1 ] || fail "This prints the server's keys. On the new server, run: ssh root@THIS-SERVER nanny-api join-data | nanny-api join" 2
+    connection=$(value_of NANNY_Silo__Postgres) data=$(value_of NANNY_Silo__DataDirectory)
+    [ -n "$connection" ] || fail "Several servers need PostgreSQL. First run: nanny-api move-to-postgres"
+    [ -n "$(value_of NANNY_Silo__Address)" ] || fail "Set NANNY_Silo__Address to this machine's address, and restart the server."
+    check_editable
+    for key in $keys; do cp "$data/$key" "$work/"; done
+    [ ! -e "$data/https-authority.pem" ] || cp "$data/https-authority.pem" "$work/"
+    cp "$settings" "$work/settings"
+    assignment NANNY_Silo__Postgres "$connection" >"$work/added"
+    tar -C "$work" -c .
+}
+
+join_servers() {
+    read_address "$@"
+    [ ! -t 0 ] || fail "Run: ssh root@OTHER-SERVER nanny-api join-data | nanny-api join" 2
+    tar -C "$work" -x --no-same-owner --no-same-permissions 2>/dev/null || true
+    for file in $keys settings added; do
+        [ -f "$work/$file" ] || fail "The input is not what nanny-api join-data prints. Nothing was changed."
+    done
+    data=$(value_of NANNY_Silo__DataDirectory)
+    ! grep -aqiE '^ *NANNY_Silo__DataDirectory' "$work/settings" || assignment NANNY_Silo__DataDirectory "$data" >>"$work/added"
+    assignment NANNY_Silo__Address "$address" >>"$work/added"
+    stop_server
+    aside=$(mktemp -d "$data/replaced-XXXXXX")
+    find "$data" -maxdepth 1 -type f ! -name appsettings.json -exec mv -t "$aside" {} +
+    [ ! -e "$settings" ] || cp "$settings" "$aside/"
+    chown -R nannyorleans: "$aside"
+    find "$work" -maxdepth 1 -type f \( -name '*.pem' -o -name '*.key' \) \
+        -exec install -m 600 -o nannyorleans -g nannyorleans -t "$data" {} +
+    save_settings "$work/settings"
+    start_server
+    echo "This server has joined at $address. Add it to your load balancer. Its previous data and settings are in $aside."
+    remind_of_client
+}
+
+command=${1:-}
+case $command in
+    backup | migrate | audit | rotate-script-keys | reset-password | authority) run "$program" "$@"; exit ;;
+    restore | move-to-postgres | join-data | join) shift ;;
+    --help) usage 0 ;;
+    *) usage 2 ;;
 esac
-/usr/lib/nannyorleans/settings.sh /run/nannyorleans/api.env /etc/nannyorleans/nannyorleans.env /etc/nannyorleans/api.env
-set -- /usr/lib/nannyorleans/current/nanny-api "$@"
-for file in $(systemctl show --property EnvironmentFiles --value nanny-api | sed 's/ (ignore_errors=.*//' | tac); do
-    set -- --property "EnvironmentFile=-$file" "$@"
-done
-exec systemd-run --quiet --pipe --wait --collect --uid nannyorleans --working-directory /var/backups/nannyorleans \
-    --property "$(systemctl show --property Environment nanny-api)" "$@"
+[ "$(id -u)" = 0 ] || fail "Run this as root."
+work=$(mktemp -d /run/nanny-api.XXXXXX)
+trap 'rm -rf "$work"' EXIT
+trap 'exit 1' INT TERM HUP
+case $command in
+    restore) restore "$@" ;;
+    move-to-postgres) move_to_postgres "$@" ;;
+    join-data) print_join_data ;;
+    join) join_servers "$@" ;;
+esac

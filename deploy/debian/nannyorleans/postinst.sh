@@ -143,7 +143,7 @@ if [ -n "$is_new" ] && [ ! -e "$settings/nannyorleans.env" ]; then
 NANNY_urls=http://*:8090;https://*:8443
 # More names and addresses for the server's own certificate:
 #NANNY_Tls__Names=nanny.example.com
-# A certificate of your own:
+# A certificate of your own. The group nannyorleans must be able to read both files:
 #NANNY_Tls__CertificateFile=/etc/nannyorleans/certificate.pem
 #NANNY_Tls__KeyFile=/etc/nannyorleans/key.pem
 END
@@ -167,7 +167,9 @@ for unit in nanny-api.service nanny-backup.timer; do
     if deb-systemd-helper --quiet was-enabled "$unit"; then deb-systemd-helper enable "$unit" >/dev/null; fi
 done
 
-if [ -d /run/systemd/system ]; then
+if [ -d /run/systemd/system ] && [ -n "$is_new" ] && [ "${NANNY_INSTALL_WITHOUT_START:-}" = yes ]; then
+    systemctl daemon-reload # a backup is restored next
+elif [ -d /run/systemd/system ]; then
     began=$(date +%s)
     systemctl daemon-reload
     if was_read_by_systemd; then keep_data_place; fi

@@ -43,11 +43,15 @@ internal static class AgentCommands
         {
             Description = "Register without approval if another host of this cluster is approved.",
         };
+        var move = new Option<bool>("--move")
+        {
+            Description = "With --if-needed: keep the registration at a new address that does not use the pinned CA, such as a proxy.",
+        };
         var qr = new Option<bool>("--qr") { Description = "Also show the address as a QR code." };
 
         var register = new Command("register", "Register this host with the server; a person approves it in the browser.")
         {
-            apiUrl, config, ifNeeded, asMember, qr,
+            apiUrl, config, ifNeeded, move, asMember, qr,
         };
         var run = new Command("run", "Connect to the server, report this host and run its tasks.") { config };
         var status = new Command("status", "Show what this host is, its registration, its tasks, and when it last had a server.")
@@ -61,7 +65,7 @@ internal static class AgentCommands
         var doctor = new Command("doctor", Why) { vmid, json, config };
         register.SetAction((parsed, stopping) => RegisterCommand.Run(
             Terminal(parsed), parsed.GetValue(apiUrl), parsed.GetValue(config)!,
-            new(parsed.GetValue(ifNeeded), parsed.GetValue(asMember), parsed.GetValue(qr)), stopping));
+            new(parsed.GetValue(ifNeeded), parsed.GetValue(asMember), parsed.GetValue(qr)) { IsMove = parsed.GetValue(move) }, stopping));
         run.SetAction((parsed, stopping) => RunCommand.Run(Terminal(parsed), parsed.GetValue(config)!, stopping));
         status.SetAction((parsed, stopping) => StatusCommand.Run(Terminal(parsed), parsed.GetValue(config)!, stopping));
         doctor.SetAction((parsed, stopping) => DoctorCommand.Run(Terminal(parsed), parsed.GetValue(vmid), parsed.GetValue(json), parsed.GetValue(config)!, stopping));

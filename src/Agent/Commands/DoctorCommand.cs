@@ -17,6 +17,11 @@ internal static class DoctorCommand
     /// <summary>Exit code: something could not be looked at, and nothing else is wrong.</summary>
     public const int NotKnown = 3;
 
+    public const string RestartForWatchOnly = "The running agent has not read the changed setting. Run: systemctl restart nannyagent";
+
+    // The installer runs the doctor right after it has started the agent.
+    private static readonly TimeSpan StartAwaited = TimeSpan.FromSeconds(10);
+
     /// <summary>Runs it. 0 when patching should work, 1 with a problem, 3 when something is not known.</summary>
     public static async Task<int> Run(Terminal terminal, string? vmid, bool json, string configPath, CancellationToken cancellationToken)
     {
@@ -50,9 +55,13 @@ internal static class DoctorCommand
                 terminal.Host, node, terminal.Reads, TimeProvider.System,
                 stop => config is null ? Task.FromResult(wrong) : Unreachable(terminal.Host, config.ApiUrls, stop))
             {
-                WatchesOnly = config is { WatchOnly: true },
+                WatchesOnly = ContactFile.OfRunningAgent(terminal.Host)?.WatchesOnly ?? config is { WatchOnly: true },
             };
             diagnosis = await doctor.Examine(guest, null, cancellationToken);
+            if (config is not null && diagnosis.Checks.Any(check => check is { Name: "agent", Result: CheckResult.Ok }))
+            {
+                diagnosis = diagnosis with { Checks = [.. diagnosis.Checks, await CheckRunningAgent(terminal, config, cancellationToken)] };
+            }
         }
         catch (ConfigException e)
         {
@@ -74,6 +83,39 @@ internal static class DoctorCommand
         diagnosis.Checks.Any(check => check.Result is CheckResult.Problem) ? AgentCommands.Failed
         : diagnosis.Checks.Count is 0 || diagnosis.Checks.Any(check => check.Result is CheckResult.Unknown) ? NotKnown
         : AgentCommands.Done;
+
+    // That the server answers this command says nothing about the agent's own connection.
+    private static async Task<Check> CheckRunningAgent(Terminal terminal, AgentConfig config, CancellationToken cancellationToken)
+    {
+        const string Name = "connection";
+        var (host, clock) = (terminal.Host, TimeProvider.System);
+        var began = clock.GetTimestamp();
+        var contact = ContactFile.OfRunningAgent(host);
+        while (contact is null or { IsConnected: false, LastError: null } && clock.GetElapsedTime(began) < StartAwaited)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(250), clock, cancellationToken);
+            contact = ContactFile.OfRunningAgent(host);
+        }
+
+        if (contact is null)
+        {
+            return Verdicts.Problem(Name, "the agent is not running", "Run: systemctl enable --now nannyagent");
+        }
+
+        if (contact.WatchesOnly == !config.WatchOnly)
+        {
+            return Verdicts.Problem(Name, "watch_only in the configuration is not in effect", RestartForWatchOnly);
+        }
+
+        if (contact.IsConnected)
+        {
+            return Verdicts.Ok(Name, "the running agent is connected");
+        }
+
+        return contact.LastError is { } reason
+            ? Verdicts.Problem(Name, $"the running agent is not connected: {reason}", "See also: journalctl -u nannyagent")
+            : Verdicts.Unknown(Name, "the agent is running, but has not finished its first report");
+    }
 
     // Credentials first: they are there while pmxcfs is not, which is when the doctor is wanted most.
     private static async Task<NodeName> Node(Terminal terminal, CancellationToken cancellationToken)

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using NannyOrleans.Agent.Configuration;
 using NannyOrleans.Agent.Connection;
+using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 
 namespace NannyOrleans.Agent.Commands;
@@ -73,9 +74,9 @@ internal static class RegisterCommand
         var flow = new DeviceFlow(endpoint, apiUrls, host, TimeProvider.System, terminal.Output) { Options = options };
         try
         {
-            if (options.IfNeeded && Credentials.Load(host) is { } known && known.AreFor(apiUrls) && known.Cluster == identity.Cluster
+            if (options.IfNeeded && Credentials.Load(host) is { } known && known.Cluster == identity.Cluster
                 && (known.Cluster.IsMachine || known.Node == identity.Node)
-                && (await endpoint.Refresh(known.RefreshToken, cancellationToken)).Error is null)
+                && await KeepIfAccepted(host, known, apiUrls, options.IsMove, cancellationToken))
             {
                 await terminal.Output.WriteLineAsync($"Already registered as agent {known.AgentId}.");
                 return AgentCommands.Done;
@@ -95,5 +96,37 @@ internal static class RegisterCommand
         {
             return terminal.Fail(AgentCommands.Failed, $"The registration was approved but cannot be saved: {e.Message}");
         }
+    }
+
+    // The token goes to a new address only if the pinned authority or the administrator vouches for it.
+    private static async Task<bool> KeepIfAccepted(
+        Host host, Credentials known, IReadOnlyList<Uri> servers, bool isMove, CancellationToken cancellationToken)
+    {
+        var needsPin = !known.AreFor(servers) && !isMove;
+        if (needsPin && !ServerTrust.CanIdentify(host, servers))
+        {
+            return false;
+        }
+
+        using var http = ServerHttp.Create(new ServerTrust(host) { IsPinnedOnly = needsPin });
+        try
+        {
+            var endpoint = new TokenEndpoint(new Servers([.. servers], http, TimeProvider.System));
+            if ((await endpoint.Refresh(known.RefreshToken, cancellationToken)).Error is not null)
+            {
+                return false;
+            }
+        }
+        catch (HttpRequestException failure) when (needsPin && ServerTrust.Refusal(failure) is not null)
+        {
+            return false;
+        }
+
+        if (!known.AreFor(servers))
+        {
+            known.With(servers).Save(host);
+        }
+
+        return true;
     }
 }

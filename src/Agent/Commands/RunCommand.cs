@@ -89,7 +89,7 @@ internal static partial class RunCommand
             return $"This host is not registered. Run: nannyagent register --api-url {ServerUrl.Text(config.ApiUrls)}";
         }
 
-        if (!credentials.AreFor(config.ApiUrls))
+        if (!credentials.AreFor(config.ApiUrls) && !ServerTrust.CanIdentify(terminal.Host, config.ApiUrls))
         {
             return $"This host is registered with {ServerUrl.Text(credentials.Known(), ", ")}, the configuration says {ServerUrl.Text(config.ApiUrls, ", ")}. Change one, or run: nannyagent register";
         }
@@ -129,10 +129,10 @@ internal static partial class RunCommand
     {
         var (host, clock) = (terminal.Host, TimeProvider.System);
         using var loggers = StandardErrorLog.Create(terminal.Error, clock);
-        var trust = new ServerTrust(host);
+        var trust = new ServerTrust(host) { IsPinnedOnly = !credentials.AreFor(config.ApiUrls) };
         using var http = ServerHttp.Create(trust);
         var servers = new Servers(ServerChoice.Order(credentials.AgentId.Value, config.ApiUrls), http, clock);
-        credentials = Keep(credentials, config.ApiUrls, host, loggers.CreateLogger<HubSession>());
+        credentials = trust.IsPinnedOnly ? credentials : Keep(credentials, config.ApiUrls, host, loggers.CreateLogger<HubSession>());
         using var tokens = new AgentTokens(new TokenEndpoint(servers), host, credentials, clock, loggers.CreateLogger<AgentTokens>());
         var journal = new JobJournal(host, clock);
         using var scripts = new ScriptCache(servers, tokens, host, new ScriptTrust(host, config.CustomScripts))
@@ -207,6 +207,7 @@ internal static partial class RunCommand
             Reported = () => UpgradeCommand.NoteReport(host),
             Watch = watch,
             Trust = trust,
+            Marks = new(host, () => drains?.Abandon(), loggers.CreateLogger<HubSession>()),
         };
 
         var logger = loggers.CreateLogger<HubSession>();
@@ -238,7 +239,7 @@ internal static partial class RunCommand
     {
         var board = isMachine ? null : new MailBoard(host, name);
         var mayMail = config.MailWithoutServer ?? !isMachine;
-        return new(host, board, mayMail ? new SilenceMails(host, name, config.ApiUrls) : null, clock, logger);
+        return new(host, board, mayMail ? new SilenceMails(host, name, config.ApiUrls) : null, clock, logger) { WatchesOnly = config.WatchOnly };
     }
 
     // So that the list may be changed again at the next start. Should the disk not take it, that start asks for one of the old list.

@@ -13,8 +13,8 @@ internal static class SetCommand
     /// <summary>Makes the command.</summary>
     public static Command Create(Func<ParseResult, Terminal> terminalOf, Option<string> config)
     {
-        var key = new Argument<string>("KEY") { Description = "watch_only, update_commands or boot_once." };
-        var value = new Argument<string>("VALUE") { Description = "true or false." };
+        var key = new Argument<string>("KEY") { Description = "watch_only, update_commands, boot_once or api_url." };
+        var value = new Argument<string>("VALUE") { Description = "true or false; for api_url, the server's address." };
         const string What = "Set what this host allows, in its configuration file. It counts after: systemctl restart nannyagent";
         var command = new Command("set", What) { key, value, config };
         command.SetAction(
@@ -24,13 +24,15 @@ internal static class SetCommand
 
     private static async Task<int> Run(Terminal terminal, string typedKey, string typedValue, string configPath)
     {
-        string[] keys = ["watch_only", "update_commands", "boot_once"];
+        string[] keys = ["watch_only", "update_commands", "boot_once", "api_url"];
         if (Array.Find(keys, known => TypedValue.IsName(typedKey, known)) is not { } key)
         {
             return terminal.Fail(AgentCommands.WrongUse, $"KEY: '{PlainText.Of(typedKey, 80)}' is none of {string.Join(", ", keys)}");
         }
 
-        if (TypedValue.StrictBoolean(typedValue, out var isOn) is { } wrong)
+        var isOn = false;
+        IReadOnlyList<Uri> servers = [];
+        if ((key is "api_url" ? ServerUrl.ParseAll(typedValue, out servers) : TypedValue.StrictBoolean(typedValue, out isOn)) is { } wrong)
         {
             return terminal.Fail(AgentCommands.WrongUse, $"VALUE: {wrong}");
         }
@@ -40,7 +42,8 @@ internal static class SetCommand
             return terminal.Fail(AgentCommands.Failed, $"boot_once stays off. {unsupported}");
         }
 
-        var line = $"{key}: {(isOn ? "true" : "false")}";
+        var value = key is "api_url" ? ServerUrl.Text(servers, ", ") : isOn ? "true" : "false";
+        var line = $"{key}: {value}";
         var path = terminal.Host.At(Path.GetFullPath(configPath));
         try
         {

@@ -25,7 +25,11 @@ internal static class StatusCommand
         var path = host.At(Path.GetFullPath(configPath));
         var config = Read(() => AgentConfig.Load(path), out var wrong);
         Say("config", config is null ? wrong! : $"{path}, api_url {ServerUrl.Text(config.ApiUrls, ", ")}");
-        if (config is { WatchOnly: true })
+        if (config is not null && ContactFile.OfRunningAgent(host)?.WatchesOnly == !config.WatchOnly)
+        {
+            Say("watch only", $"{(config.WatchOnly ? "not yet" : "still on")}. {DoctorCommand.RestartForWatchOnly}");
+        }
+        else if (config is { WatchOnly: true })
         {
             Say("watch only", $"it reports and checks, and changes nothing. To end that: {Protocol.Jobs.WatchOnly.EndLine}");
         }

@@ -7,7 +7,11 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Agent.Connection;
 
 /// <summary>The switches of <c>nannyagent register</c>.</summary>
-internal readonly record struct RegisterOptions(bool IfNeeded, bool AsMember, bool Qr);
+internal readonly record struct RegisterOptions(bool IfNeeded, bool AsMember, bool Qr)
+{
+    /// <summary>True when the administrator says that the server at a new address may be shown this host's token.</summary>
+    public bool IsMove { get; init; }
+}
 
 /// <summary>Registers this host: a person approves a code in the browser, RFC 8628, and the host gets its tokens.</summary>
 internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> servers, Host host, TimeProvider clock, TextWriter output)

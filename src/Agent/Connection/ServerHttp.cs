@@ -12,6 +12,9 @@ internal static class ServerHttp
     public const string PlainPortRefuses =
         "The server refuses this host with 403. If its plain port is closed, run the install line with https:// on this host.";
 
+    /// <summary>What to say when a WebSocket is refused like an ordinary request.</summary>
+    public const string PassWebSockets = "A proxy in front of it must pass WebSockets on, with the headers Upgrade and Connection.";
+
     /// <summary>A client with limits: on time, and on what an answer may make us hold in memory.</summary>
     /// <param name="trust">Whose certificates count; null for those of the system's authorities.</param>
     public static HttpClient Create(ServerTrust? trust = null) => new(new WithReasons(new SocketsHttpHandler

@@ -15,6 +15,13 @@ internal sealed class ServerTrust(Host host)
 
     private const string InstallAgain = "run the install line from the server's dashboard on this host again.";
 
+    /// <summary>True at an address where this host did not register, and where only the pinned authority counts.</summary>
+    public bool IsPinnedOnly { get; init; }
+
+    /// <summary>True when the pinned authority can prove that servers at new addresses are this host's own.</summary>
+    public static bool CanIdentify(Host host, IReadOnlyList<Uri> servers) =>
+        File.Exists(host.At(AuthorityFile)) && servers.All(server => server.Scheme is "https");
+
     /// <summary>Why a connection has failed, if it was for the server's certificate; null for any other failure.</summary>
     public static string? Refusal(Exception? failure)
     {
@@ -28,8 +35,11 @@ internal sealed class ServerTrust(Host host)
 
     /// <summary>A <see cref="RemoteCertificateValidationCallback"/>. It throws, because a no would lose the reason.</summary>
     /// <exception cref="UntrustedServerException">The certificate does not count.</exception>
-    public bool Check(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
-        errors is SslPolicyErrors.None || CheckAgainstPinned(sender, certificate as X509Certificate2, chain, errors);
+    public bool Check(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    {
+        errors |= IsPinnedOnly ? SslPolicyErrors.RemoteCertificateChainErrors : SslPolicyErrors.None;
+        return errors is SslPolicyErrors.None || CheckAgainstPinned(sender, certificate as X509Certificate2, chain, errors);
+    }
 
     private bool CheckAgainstPinned(object sender, X509Certificate2? shown, X509Chain? chain, SslPolicyErrors errors)
     {

@@ -47,6 +47,10 @@ internal sealed partial class DrainKeeper(PveNode node, JobJournal jobs, ILogger
     public void RecordReboot(RebootHost job, IReadOnlyList<StoppedGuest> guests) =>
         Change(job, record => record.Add(guests) with { Reboot = job.Id });
 
+    /// <summary>Makes the undoing due now, because the server's data has gone back. A drain for manual work stays.</summary>
+    public void Abandon() =>
+        journal.Change(record => record.UndoAt is null ? record : record with { UndoAt = node.Clock.GetUtcNow(), IsAbandoned = true });
+
     /// <summary>Runs a job. Nothing is undone during a step of a drain, and each step moves the deadline.</summary>
     public async Task Around(Job job, Func<Task> run)
     {
@@ -120,10 +124,12 @@ internal sealed partial class DrainKeeper(PveNode node, JobJournal jobs, ILogger
     private void Change(Job job, Func<DrainRecord, DrainRecord> change) => journal.Change(record =>
     {
         var isOwners = record.UndoAt is null && record.Campaign != job.Campaign;
+        var isAbandoned = record.IsAbandoned && record.Campaign == job.Campaign;
         return change(isOwners ? DrainRecord.Empty : record) with
         {
             Campaign = job.Campaign,
-            UndoAt = job.UndoAfterSeconds is { } seconds ? node.Clock.GetUtcNow().AddSeconds(seconds) : null,
+            IsAbandoned = isAbandoned,
+            UndoAt = job.UndoAfterSeconds is { } seconds ? node.Clock.GetUtcNow().AddSeconds(isAbandoned ? 0 : seconds) : null,
         };
     });
 

@@ -21,6 +21,9 @@ internal sealed record DrainRecord(IReadOnlyList<StoppedGuest> Guests, IReadOnly
     /// <summary>The reboot that followed the drain. Its result says whether HA may bring its guests back.</summary>
     public JobId? Reboot { get; init; }
 
+    /// <summary>True when the server has lost its record of this drain, so that later steps no longer move the deadline.</summary>
+    public bool IsAbandoned { get; init; }
+
     public bool IsEmpty() => Guests is [] && NoOut is [] && !Maintenance;
 
     public DrainRecord Add(IReadOnlyList<StoppedGuest> stopped) =>

@@ -38,12 +38,24 @@ internal static class ContactFile
                 return "unknown: the agent has noted no connection yet";
             }
 
-            var isRunning = contact.BootId == host.BootId() && new ProcessStat(contact.Pid, 'R', contact.StartTime).IsAlive();
-            return Describe(contact, isRunning);
+            return Describe(contact, IsRunning(contact, host));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
             return $"unknown: {PathOn(host)} cannot be read: {e.Message}";
+        }
+    }
+
+    /// <summary>Returns what the agent that is running now has noted; null when none runs, or that can't be read.</summary>
+    public static ServerContact? OfRunningAgent(Host host)
+    {
+        try
+        {
+            return Load(host) is { } contact && IsRunning(contact, host) ? contact : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+        {
+            return null;
         }
     }
 
@@ -59,6 +71,9 @@ internal static class ContactFile
             return null;
         }
     }
+
+    private static bool IsRunning(ServerContact contact, Host host) =>
+        contact.BootId == host.BootId() && new ProcessStat(contact.Pid, 'R', contact.StartTime).IsAlive();
 
     private static string? LastConnection(ServerContact? contact) =>
         contact?.LastAt is { } at ? $"last connected {TimeWords.Moment(at, TimeZoneInfo.Utc)}" : null;

@@ -44,6 +44,9 @@ internal sealed partial class HubSession(
     /// <summary>Whose certificates count; null for those of the system's authorities.</summary>
     public ServerTrust? Trust { get; init; }
 
+    /// <summary>Keeps the server's marks; null to get none.</summary>
+    public DataMarkFile? Marks { get; init; }
+
     /// <summary>Runs until cancelled. No failure of the network or the server ends it.</summary>
     public async Task Run(CancellationToken stopping)
     {
@@ -104,6 +107,7 @@ internal sealed partial class HubSession(
         };
         connection.On<Job>(AgentHub.RunJob, Receive);
         connection.On<CancelJob>(AgentHub.CancelJob, Cancel);
+        connection.On<DataMark>(AgentHub.KeepMark, mark => Marks?.Keep(mark));
         var asks = Channel.CreateBounded<Discover>(new BoundedChannelOptions(MostAsked) { FullMode = BoundedChannelFullMode.DropWrite });
         connection.On<Discover>(AgentHub.Discover, ask => asks.Writer.TryWrite(ask));
 
@@ -162,6 +166,7 @@ internal sealed partial class HubSession(
         var socket = new ClientWebSocket { Options = { CollectHttpResponseDetails = true } };
         socket.Options.SetRequestHeader("Authorization", $"Bearer {token}");
         socket.Options.SetRequestHeader("User-Agent", ServerHttp.UserAgent);
+        socket.Options.SetRequestHeader(DataMark.Header, Marks?.Header);
         socket.Options.RemoteCertificateValidationCallback = Trust is null ? null : Trust.Check;
         try
         {
@@ -181,11 +186,17 @@ internal sealed partial class HubSession(
                 asked = Servers.Asked(header, clock);
             }
 
-            var isClosed = address.Scheme is "ws" && socket.HttpStatusCode is HttpStatusCode.Forbidden;
+            var status = socket.HttpStatusCode;
             socket.Dispose();
-            if (isClosed)
+            if (address.Scheme is "ws" && status is HttpStatusCode.Forbidden)
             {
                 throw new IOException(ServerHttp.PlainPortRefuses);
+            }
+
+            // The hub answers 400 to a request whose upgrade headers a proxy has dropped.
+            if (status is HttpStatusCode.BadRequest or HttpStatusCode.OK or HttpStatusCode.UpgradeRequired or HttpStatusCode.NotImplemented)
+            {
+                throw new IOException($"The server answered {(int)status} instead of opening a WebSocket. {ServerHttp.PassWebSockets}");
             }
 
             throw;

@@ -36,6 +36,9 @@ internal sealed record ServerContact
     /// <summary>The number of the cluster's newest mail when it was last read; null when it never was.</summary>
     public int? SeenMail { get; init; }
 
+    /// <summary>Whether that agent runs with <c>watch_only</c>; null when an older agent wrote this.</summary>
+    public bool? WatchesOnly { get; init; }
+
     /// <summary>The boot of the host in which this was written.</summary>
     public string? BootId { get; init; }
 

@@ -28,6 +28,9 @@ internal sealed partial class ServerWatch(Host host, MailBoard? board, SilenceMa
     private long? failedToStoreAt;
     private long? failedToListAt;
 
+    /// <summary>Whether this agent runs with <c>watch_only</c>. Its configuration file may have changed since.</summary>
+    public bool WatchesOnly { get; init; }
+
     /// <summary>Is told that a server has answered.</summary>
     public void Reached() => Note(isConnected: true, error: null, isRefused: false);
 
@@ -41,6 +44,7 @@ internal sealed partial class ServerWatch(Host host, MailBoard? board, SilenceMa
     public async Task Run(CancellationToken stopping)
     {
         Start();
+        AnnounceStart();
         while (!stopping.IsCancellationRequested)
         {
             try
@@ -78,7 +82,7 @@ internal sealed partial class ServerWatch(Host host, MailBoard? board, SilenceMa
         }
 
         _ = ProcessStat.TryParse(File.ReadAllText("/proc/self/stat"), out var self);
-        contact = SilenceRules.Started(found, host.BootId()) with { Pid = self.Pid, StartTime = self.StartTime };
+        contact = SilenceRules.Started(found, host.BootId()) with { Pid = self.Pid, StartTime = self.StartTime, WatchesOnly = WatchesOnly };
         stored = found ?? new();
         steppedAt = clock.GetTimestamp();
     }
@@ -125,6 +129,20 @@ internal sealed partial class ServerWatch(Host host, MailBoard? board, SilenceMa
         }
 
         _ = Store(last with { IsConnected = false, Pid = 0 });
+    }
+
+    // For status and doctor. It does not count as a store, which would delay that of the first error.
+    private void AnnounceStart()
+    {
+        try
+        {
+            ContactFile.Save(host, contact with { LastError = null });
+            stored = stored with { LastError = null };
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The first step fails in the same way, and logs it.
+        }
     }
 
     private void Note(bool isConnected, string? error, bool? isRefused)

@@ -185,7 +185,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     {
         if (policy.Rollback is RollbackRule.Never)
         {
-            return "automatic rollback is turned off in its protection";
+            return order.HoldsServer ? "NannyOrleans or its database runs in it" : "automatic rollback is turned off in its protection";
         }
 
         if (policy.Rollback is not RollbackRule.WithData && file.DataVolumes is [var first, ..])

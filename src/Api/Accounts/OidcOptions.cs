@@ -30,8 +30,20 @@ internal sealed class OidcOptions
     [Setting(SettingForm.Word)]
     public IReadOnlyDictionary<string, string> Roles { get; set; } = new Dictionary<string, string>();
 
+    /// <summary>
+    /// The same for groups with any name, as pairs separated by semicolons: <c>pve-admins=administrator; /it/night shift=viewer</c>.
+    /// </summary>
+    [Setting(SettingForm.Text)]
+    public string GroupRoles { get; set; } = string.Empty;
+
+    /// <summary>Scopes to request in addition to <c>openid</c> and <c>profile</c>, separated by spaces, such as <c>groups</c>.</summary>
+    [Setting(SettingForm.Word)]
+    public string Scopes { get; set; } = string.Empty;
+
     /// <summary>Where the provider is; null when there is none.</summary>
     public Uri? Provider { get; private set; }
+
+    private List<(string Group, Grant Grant)> Grants { get; } = [];
 
     /// <summary>Reads the section.</summary>
     /// <exception cref="CannotStartException">A value can't be right.</exception>
@@ -54,14 +66,24 @@ internal sealed class OidcOptions
             throw Section.Wrong("Oidc:ClientId", "It is missing. Set it to the id that this server has at the provider.");
         }
 
-        if (oidc.Roles.FirstOrDefault(role => !Grant.TryParse(role.Value, out _)) is { Key: not null } odd)
+        foreach (var (group, role) in oidc.Roles)
         {
-            var roles = string.Join(", ", Grant.Roles);
-            throw Section.Wrong(
-                $"Oidc:Roles:{odd.Key}", $"{Reading.Quote(odd.Value)} must be one of {roles}, or with @ and a cluster's id.");
+            oidc.AddGrant($"Oidc:Roles:{group}", group, role);
         }
 
-        if (oidc.RoleClaim.Length is 0 && oidc.Roles.Count > 0)
+        foreach (var pair in oidc.GroupRoles.Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        {
+            // The last one, because an LDAP name has its own.
+            var equals = pair.LastIndexOf('=');
+            if (equals < 1)
+            {
+                throw Section.Wrong("Oidc:GroupRoles", $"{Reading.Quote(pair)} must be GROUP=ROLE. Separate the pairs with semicolons.");
+            }
+
+            oidc.AddGrant("Oidc:GroupRoles", pair[..equals].TrimEnd(), pair[(equals + 1)..].Trim().ToLowerInvariant());
+        }
+
+        if (oidc.RoleClaim.Length is 0 && oidc.Grants.Count > 0)
         {
             throw Section.Wrong("Oidc:RoleClaim", "It is missing, but roles are set. Name the claim that has a person's groups.");
         }
@@ -72,5 +94,16 @@ internal sealed class OidcOptions
 
     /// <summary>What the provider's claim grants. A value that is in no mapping grants nothing.</summary>
     public IReadOnlyList<Grant> GrantsOf(IEnumerable<string> values) =>
-        [.. values.Select(value => Roles.TryGetValue(value, out var text) && Grant.TryParse(text, out var grant) ? grant : null).OfType<Grant>().Distinct()];
+        [.. values.SelectMany(value => Grants.Where(one => one.Group == value)).Select(one => one.Grant).Distinct()];
+
+    private void AddGrant(string setting, string group, string role)
+    {
+        if (!Grant.TryParse(role, out var grant))
+        {
+            var roles = string.Join(", ", Grant.Roles);
+            throw Section.Wrong(setting, $"{Reading.Quote(role)} must be one of {roles}, or with @ and a cluster's id.");
+        }
+
+        Grants.Add((group, grant));
+    }
 }

@@ -8,6 +8,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Silo.Settings;
 
 namespace NannyOrleans.Api.Accounts;
 
@@ -23,6 +24,22 @@ internal static partial class OidcSignIn
     private const string Done = SignInPage.Path + "/done";
     private const string Callback = SignInPage.Path + "/callback";
     private const string SchemeName = "oidc";
+    private const string NameClaim = "preferred_username";
+    private const string UserCode = "user_code";
+
+    private static readonly TimeSpan ConfirmsFor = TimeSpan.FromMinutes(5);
+
+    /// <summary>Where a user signs in again at the provider, in place of the password that approving a device code needs.</summary>
+    public static string AddressToConfirm(string code) => $"{Path}?{UserCode}={Uri.EscapeDataString(code)}";
+
+    /// <summary>Returns the user who has just signed in at the provider for this very code; null if nobody has.</summary>
+    public static async Task<ClaimsPrincipal?> FindConfirmer(HttpContext http, string code)
+    {
+        var session = await http.AuthenticateAsync(SessionCookie.SchemeName);
+        var now = http.RequestServices.GetRequiredService<TimeProvider>().GetUtcNow();
+        var isForCode = session.Properties?.GetString(UserCode) == code;
+        return isForCode && now - SessionCookie.BegunAt(session.Principal!) < ConfirmsFor ? session.Principal : null;
+    }
 
     /// <summary>Adds the scheme, where there is a provider.</summary>
     public static void Add(AuthenticationBuilder authentication, OidcOptions options)
@@ -49,6 +66,10 @@ internal static partial class OidcSignIn
             oidc.Scope.Clear();
             oidc.Scope.Add("openid");
             oidc.Scope.Add("profile");
+            foreach (var scope in ListenAddresses.Words(options.Scopes))
+            {
+                oidc.Scope.Add(scope);
+            }
 
             // They come back by a link, which is what Lax allows; None would need TLS.
             foreach (var cookie in new[] { oidc.CorrelationCookie, oidc.NonceCookie })
@@ -75,19 +96,39 @@ internal static partial class OidcSignIn
         if (options.Provider is not null)
         {
             routes.MapGet(Path, Begin).AllowAnonymous().ExcludeFromDescription();
-
-            // The cookie is not sent along on a way that began at another site; from this page on it is.
-            const string Onwards =
-                """<p>You are signed in.</p><p class="actions"><a class="button main" href="/">Open the Overview</a></p>""";
-            routes.MapGet(Done, () => Pages.Html("Signed in", Onwards, HttpStatusCode.OK)).AllowAnonymous().ExcludeFromDescription();
+            routes.MapGet(Done, ShowDone).AllowAnonymous().ExcludeFromDescription();
         }
     }
+
+    // The cookie is not sent along on a way that began at another site; from this page on it is.
+    private static IResult ShowDone(HttpContext http)
+    {
+        var (next, label) = ("/", "Open the Overview");
+        if (CodeOf(http) is { } code)
+        {
+            (next, label) = ($"/device?{UserCode}={Uri.EscapeDataString(code)}", "Continue");
+            http.Response.Headers["Refresh"] = $"0; url={next}";
+        }
+
+        var body = $"""<p>You are signed in.</p><p class="actions"><a class="button main" href="{Pages.Encode(next)}">{label}</a></p>""";
+        return Pages.Html("Signed in", body, HttpStatusCode.OK);
+    }
+
+    private static string? CodeOf(HttpContext http) => http.Request.Query[UserCode] is [{ Length: > 0 and <= 40 } code] ? code : null;
 
     internal static async Task<IResult> Begin(HttpContext http, ILoggerFactory loggers)
     {
         try
         {
-            await http.ChallengeAsync(SchemeName, new() { RedirectUri = Done });
+            var challenge = new OpenIdConnectChallengeProperties { RedirectUri = Done };
+            if (CodeOf(http) is { } code)
+            {
+                challenge.RedirectUri = $"{Done}?{UserCode}={Uri.EscapeDataString(code)}";
+                challenge.Prompt = "login";
+                challenge.SetString(UserCode, code);
+            }
+
+            await http.ChallengeAsync(SchemeName, challenge);
             return Results.Empty;
         }
         catch (InvalidOperationException unreachable) when (unreachable.InnerException is IOException) // its configuration can't be read
@@ -101,15 +142,24 @@ internal static partial class OidcSignIn
     {
         var services = context.HttpContext.RequestServices;
         var (issuer, subject) = (context.SecurityToken.Issuer, context.SecurityToken.Subject);
+        var claims = await UserInfo.CollectClaims(context, options.RoleClaim is "" ? [NameClaim] : [NameClaim, options.RoleClaim]);
+        string[] groups = [.. claims.Where(claim => IsRoleClaim(claim, options)).Select(claim => claim.Value)];
+        if (options.RoleClaim.Length > 0 && groups is [])
+        {
+            var logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(OidcSignIn));
+            Log.NoGroups(logger, options.RoleClaim, claims.Select(claim => claim.Type).Distinct());
+        }
+
+        var userName = claims.Find(claim => claim.Type is NameClaim)?.Value;
         Person? person = null;
         await services.GetRequiredService<AccountTurns>().Take(
             async () =>
             {
                 var people = services.GetRequiredService<UserManager<Person>>();
-                person = await people.FindByLoginAsync(issuer, subject) ?? await Make(services.GetRequiredService<AccountsDb>(), people, context.Principal!, issuer, subject);
+                person = await people.FindByLoginAsync(issuer, subject) ?? await Make(services.GetRequiredService<AccountsDb>(), people, userName, issuer, subject);
                 if (options.RoleClaim.Length > 0)
                 {
-                    await Grant(people, person, options.GrantsOf(context.Principal!.FindAll(options.RoleClaim).Select(claim => claim.Value)));
+                    await Grant(people, person, options.GrantsOf(groups));
                 }
             },
             context.HttpContext.RequestAborted);
@@ -128,10 +178,13 @@ internal static partial class OidcSignIn
         }
     }
 
+    private static bool IsRoleClaim(Claim claim, OidcOptions options) =>
+        claim.Type.Equals(options.RoleClaim, StringComparison.OrdinalIgnoreCase);
+
     /// <summary>An account that may do nothing, and has no password.</summary>
-    private static async Task<Person> Make(AccountsDb accounts, UserManager<Person> people, ClaimsPrincipal claims, string issuer, string subject)
+    private static async Task<Person> Make(AccountsDb accounts, UserManager<Person> people, string? name, string issuer, string subject)
     {
-        var wanted = claims.FindFirst("preferred_username")?.Value is { } said && Names().IsMatch(said) ? said : "oidc";
+        var wanted = name is not null && Names().IsMatch(name) ? name : "oidc";
         var person = new Person { UserName = wanted is "oidc" || await people.FindByNameAsync(wanted) is not null ? $"{wanted}-{Ulid.NewUlid().ToString()[^8..].ToLowerInvariant()}" : wanted };
         await using var all = await accounts.Database.BeginTransactionAsync();
         Must(await people.CreateAsync(person));
@@ -169,5 +222,11 @@ internal static partial class OidcSignIn
     {
         [LoggerMessage(4301, LogLevel.Warning, "A sign-in with the other provider has failed")]
         public static partial void Failed(ILogger logger, Exception? failure);
+
+        [LoggerMessage(
+            4302, LogLevel.Warning,
+            "The provider has sent no claim {Claim}, so this user gets no role. It has sent: {Claims}. "
+            + "Check NANNY_Oidc__RoleClaim and NANNY_Oidc__Scopes")]
+        public static partial void NoGroups(ILogger logger, string claim, IEnumerable<string> claims);
     }
 }

@@ -59,9 +59,12 @@ internal static class SessionCookie
 
     /// <summary>Whether what a cookie said when a page was opened holds still, for what the page asks for later.</summary>
     public static async ValueTask<bool> Holds(ClaimsPrincipal principal, IServiceProvider services) =>
-        DateTimeOffset.TryParse(principal.GetClaim(Begun), CultureInfo.InvariantCulture, out var begun)
-        && services.GetRequiredService<TimeProvider>().GetUtcNow() - begun < Longest
+        services.GetRequiredService<TimeProvider>().GetUtcNow() - BegunAt(principal) < Longest
         && await services.GetRequiredService<SignIns>().Hold(principal);
+
+    /// <summary>When a session's user signed in; null when that is not known.</summary>
+    public static DateTimeOffset? BegunAt(ClaimsPrincipal principal) =>
+        DateTimeOffset.TryParse(principal.GetClaim(Begun), CultureInfo.InvariantCulture, out var begun) ? begun : null;
 
     private static async Task Validate(CookieValidatePrincipalContext context)
     {

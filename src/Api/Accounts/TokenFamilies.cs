@@ -10,7 +10,8 @@ namespace NannyOrleans.Api.Accounts;
 
 /// <summary>
 /// People's refresh tokens are good once; one that comes again was stolen, before or after, and ends the sign-in it came of (RFC 9700,
-/// section 4.14.2). Agents' are good until their node is registered anew: OpenIddict has one switch for both, so its handlers are told apart here.
+/// section 4.14.2). Agents' are good until an administrator revokes or replaces them. OpenIddict has one switch for both, so its handlers
+/// are told apart here.
 /// </summary>
 internal static class TokenFamilies
 {
@@ -27,11 +28,26 @@ internal static class TokenFamilies
         server.AddEventHandler<ProcessSignInContext>(handler => handler.UseScopedHandler<Redeem>().SetOrder(RedeemTokenEntry.Descriptor.Order));
         var onceDecided = EvaluateGeneratedTokens.Descriptor.Order + 1;
         server.AddEventHandler<ProcessSignInContext>(handler => handler.UseInlineHandler(KeepAgents).SetOrder(onceDecided));
+        var beforeLookup = Protection.RestoreTokenEntryProperties.Descriptor.Order - 1;
+        server.AddEventHandler<ValidateTokenContext>(handler => handler.UseInlineHandler(TrustAgentsSignature).SetOrder(beforeLookup));
         server.AddEventHandler<ValidateTokenContext>(handler => handler.UseScopedHandler<Recognize>().SetOrder(Protection.ValidateTokenEntry.Descriptor.Order - 1));
         server.AddEventHandler<HandleRevocationRequestContext>(handler => handler.UseScopedHandler<Revoke>().SetOrder(int.MaxValue));
     }
 
-    /// <summary>An agent keeps its refresh token for half of the token's life: with a new one at each renewal there would be thousands of rows.</summary>
+    /// <summary>
+    /// An agent's refresh token needs no row and never expires, so neither a restored backup nor a wrong clock cuts a host off. The token
+    /// endpoint asks the node whether the agent is still its own.
+    /// </summary>
+    private static ValueTask TrustAgentsSignature(ValidateTokenContext context)
+    {
+        if (context.Principal is { } token && token.HasTokenType(TokenTypeIdentifiers.RefreshToken) && token.HasClaim(AgentClaims.Node))
+        {
+            token.SetTokenId(null).SetExpirationDate(null);
+        }
+
+        return ValueTask.CompletedTask;
+    }
+
     private static ValueTask KeepAgents(ProcessSignInContext context)
     {
         if (!context.GenerateRefreshToken || !context.Request.IsRefreshTokenGrantType())
@@ -39,9 +55,7 @@ internal static class TokenFamilies
             return ValueTask.CompletedTask;
         }
 
-        var used = UsedIn(context);
-        var half = used.GetCreationDate() + ((used.GetExpirationDate() - used.GetCreationDate()) / 2);
-        if (used.HasClaim(AgentClaims.Node) && context.Options.TimeProvider!.GetUtcNow() < half)
+        if (UsedIn(context).HasClaim(AgentClaims.Node))
         {
             (context.GenerateRefreshToken, context.RefreshToken) = (false, context.Request.RefreshToken);
         }

@@ -5,9 +5,11 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.FeatureLevels;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Recurring;
 using NannyOrleans.Grains.Telemetry;
+using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -20,13 +22,16 @@ namespace NannyOrleans.Api.Agents;
 /// observers weakly, so they are held here.
 /// </summary>
 internal sealed partial class AgentConnections(
-    IGrainFactory grains, IHubContext<AgentHub> hub, SiloDepartures departures, Instruments instruments, Passes passes,
+    IGrainFactory grains, IHubContext<AgentHub> hub, SiloDepartures departures, DataWatch data, Instruments instruments, Passes passes,
     ILogger<AgentConnections> logger) : RecurringService("agent-sessions", passes)
 {
     /// <summary>A third of a session's life: two renewals may get lost.</summary>
     private static readonly TimeSpan RenewEvery = NodeMachine.SessionLife / 3;
 
     private static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(1);
+
+    // In a large fleet the mark changes all the time, so each agent gets it less often.
+    private const double MarksPerSecond = 200;
 
     private readonly ConcurrentDictionary<string, Connection> open = [];
     private Task departure = departures.Next;
@@ -40,8 +45,13 @@ internal sealed partial class AgentConnections(
             return null;
         }
 
+        // Before the node knows of this session, because it sends its jobs at once.
+        var mark = context.GetHttpContext()?.Request.Headers[DataMark.Header] is [{ } presented] ? presented : null;
+        var status = await data.CheckAgent(mark);
+        var session = new Session(hub, context) { KeepsMarks = mark is not null, Generation = status?.Generation ?? 0 };
+        await session.SendMark(status?.Mark);
+
         var isPlain = context.GetHttpContext()?.Features.Get<ByPlainPort>() is not null;
-        var session = new Session(hub, context);
         var reference = grains.CreateObjectReference<IAgentSession>(session);
         try
         {
@@ -97,8 +107,10 @@ internal sealed partial class AgentConnections(
             departure = departures.Next;
         }
 
+        var markEvery = TimeSpan.FromSeconds(open.Count / MarksPerSecond);
         foreach (var (_, connection) in open)
         {
+            ShareMark(connection, markEvery);
             connection.HasDeparture |= departed;
             if (connection.Renewal.IsCompleted && (connection.HasDeparture || Clock.GetElapsedTime(connection.AskedAt) >= RenewEvery))
             {
@@ -109,6 +121,25 @@ internal sealed partial class AgentConnections(
         }
 
         return Task.CompletedTask;
+    }
+
+    private void ShareMark(Connection connection, TimeSpan every)
+    {
+        if (data.Last is not { } status)
+        {
+            return;
+        }
+
+        if (status.Generation > connection.Session.Generation)
+        {
+            // On a new connection the agent reports everything again, including what the server has lost.
+            connection.Session.Close("The server's data has gone back in time.").Ignore();
+        }
+        else if (connection.Marking.IsCompleted && Clock.GetElapsedTime(connection.MarkedAt) >= every)
+        {
+            connection.MarkedAt = Clock.GetTimestamp();
+            connection.Marking = connection.Session.SendMark(status.Generation == connection.Session.Generation ? status.Mark : null);
+        }
     }
 
     private async Task Renew(Connection connection, bool departed, CancellationToken stoppingToken)
@@ -150,10 +181,32 @@ internal sealed partial class AgentConnections(
 
         /// <summary>It, until it is answered: one at a time.</summary>
         public Task Renewal { get; set; } = Task.CompletedTask;
+
+        public long MarkedAt { get; set; }
+
+        public Task Marking { get; set; } = Task.CompletedTask;
     }
 
     private sealed class Session(IHubContext<AgentHub> hub, HubCallerContext context) : IAgentSession
     {
+        private DataMark? sent;
+
+        public bool KeepsMarks { get; init; }
+
+        /// <summary>The generation of the server's data when the agent connected.</summary>
+        public long Generation { get; init; }
+
+        public Task SendMark(DataMark? mark)
+        {
+            if (!KeepsMarks || mark is null || mark == sent)
+            {
+                return Task.CompletedTask;
+            }
+
+            sent = mark;
+            return hub.Clients.Client(context.ConnectionId).SendAsync(Protocol.AgentHub.KeepMark, mark);
+        }
+
         // As the base type, or the serializer leaves out which kind of job it is.
         public Task Run(Job job) => hub.Clients.Client(context.ConnectionId).SendAsync(Protocol.AgentHub.RunJob, job);
 

@@ -23,7 +23,13 @@ internal sealed partial class AgentHub(IGrainFactory grains, AgentConnections co
     {
         var (agent, node) = (Context.User!.AgentId(), Context.User!.NodeKey());
         Context.Items[typeof(Caller)] = new Caller(agent, node, grains.GetGrain<INodeGrain>(node.ToString()), grains.GetGrain<IClusterGrain>(node.Cluster.Value));
-        if (await connections.Attach(Context, agent, node) is { } refusal)
+        var refusal = await connections.Attach(Context, agent, node);
+        if (refusal is not null && await grains.TryReadmit(Context.User!))
+        {
+            refusal = await connections.Attach(Context, agent, node);
+        }
+
+        if (refusal is not null)
         {
             Log.Refused(logger, node.ToString(), refusal.Message);
             await Note(refusal, "connect-agent");

@@ -34,6 +34,7 @@ internal sealed class AlertTicks(
             FailingPasses = Passes.Failing(),
             HeartbeatProblem = heartbeat.Last.CallProblem,
             IsBackupSkipped = BackupMarks.IsSkipped(silo),
+            CertificateProblem = tls?.Problem,
         };
         var watch = grains.GetGrain<IWatchGrain>(0);
         await watch.Tick(facts, Period);
@@ -56,7 +57,7 @@ internal sealed class AlertTicks(
         var ends = used
             .Where(token => token.ExpiresAt - token.CreatedAt >= LongLived && now - token.LastUsedAt < LongLived)
             .ToDictionary(token => $"Token '{token.Name}' ({token.Id})", token => token.ExpiresAt);
-        if (tls?.Current(scope.ServiceProvider.GetRequiredService<ILogger<TlsFiles>>()).TargetCertificate is { } certificate)
+        if (tls?.Current(scope.ServiceProvider.GetRequiredService<ILogger<TlsFiles>>())?.TargetCertificate is { } certificate)
         {
             ends[$"The certificate of NannyOrleans on {Environment.MachineName}"] = certificate.NotAfter.ToUniversalTime();
         }

@@ -30,10 +30,11 @@ internal sealed partial class AuditedCalls(
         catch (Exception failure)
         {
             Log.NotWritten(logger, asked.Actor, asked.Action, asked.Target, failure);
+            var cure = Problems.DescribeFullDisk(http) ?? "Try again.";
             return TypedResults.Problem(new ProblemDetails
             {
                 Status = StatusCodes.Status503ServiceUnavailable,
-                Detail = "Nothing was done: the audit log can't be written at the moment. Try again.",
+                Detail = $"Nothing was done: the audit log can't be written at the moment. {cure}",
                 Extensions = { ["code"] = "unavailable" },
             });
         }

@@ -18,7 +18,8 @@ namespace NannyOrleans.Api.HostRegistration;
 
 /// <summary>
 /// Where a person approves an agent, or signs in a command line: a page for a browser, and the same address with a token for a command line. The
-/// page asks for the password with each approval, so another site can't ride on a cookie. A session only fills in the user name.
+/// page asks for the password with each approval, so another site can't ride on a cookie. A session only fills in the user name. With
+/// single sign-on, a new sign-in at the provider stands in for the password.
 /// </summary>
 internal static class DeviceEndpoints
 {
@@ -55,13 +56,14 @@ internal static class DeviceEndpoints
         var ticket = await http.AuthenticateAsync(Scheme);
         var form = await http.Request.ReadFormAsync();
         var asked = Asked(ticket);
-        PasswordAnswer? answer = IsCommandLine(http) ? null : await passwords.Check(Credentials.Shown(form));
+        var confirmer = await OidcSignIn.FindConfirmer(http, Code(ticket));
+        PasswordAnswer? answer = IsCommandLine(http) || confirmer is not null ? null : await passwords.Check(Credentials.Shown(form));
         if (answer is { Code: PasswordAnswer.SecondFactorRequired })
         {
             return await AskAgain(http, ticket, answer.Value);
         }
 
-        var (approver, refusal) = answer is null ? await Caller(http) : await SignIn(http, ticket, answer.Value);
+        var (approver, refusal) = answer is null ? await Caller(http, confirmer) : await SignIn(http, ticket, answer.Value);
         if (approver is null)
         {
             await refusals.Note(
@@ -114,8 +116,13 @@ internal static class DeviceEndpoints
 
     private static bool IsCommandLine(HttpContext http) => http.Request.Headers.Authorization.Count > 0;
 
-    private static async Task<(ClaimsPrincipal? Approver, IResult? Refusal)> Caller(HttpContext http)
+    private static async Task<(ClaimsPrincipal? Approver, IResult? Refusal)> Caller(HttpContext http, ClaimsPrincipal? confirmer)
     {
+        if (!IsCommandLine(http))
+        {
+            return (confirmer, null);
+        }
+
         var caller = (await http.AuthenticateAsync(TokenMemory.SchemeName)).Principal;
         if (caller is null)
         {
@@ -205,24 +212,41 @@ internal static class DeviceEndpoints
         }
 
         var title = IsAgent(asked) ? "Approve a host" : "Approve a sign-in";
-        return Pages.Html(title, AskToDecide(code, asked, problem, await FieldsOf(http, asked, proof)), status);
+        return Pages.Html(title, AskToDecide(code, asked, problem, await FieldsOf(http, code, asked, proof)), status);
     }
 
-    private static async Task<string> FieldsOf(HttpContext http, ClaimsPrincipal asked, string? proof)
+    private static async Task<string> FieldsOf(HttpContext http, string code, ClaimsPrincipal asked, string? proof)
     {
         const string Deny = """<button class="button danger" name="decision" value="deny">Deny</button>""";
         var what = IsAgent(asked) ? "this host" : "this sign-in";
         var approve = $"""<button class="button main" name="decision" value="approve">Approve {what}</button>""";
+        var buttons = $"""<p class="actions">{approve} {Deny}</p>""";
+        if (await OidcSignIn.FindConfirmer(http, code) is { } confirmer)
+        {
+            return $"<p>You are signed in as <strong>{Pages.Encode(confirmer.GetClaim(Claims.Name))}</strong>.</p>{buttons}";
+        }
+
         if (proof is null)
         {
             var session = await http.AuthenticateAsync(SessionCookie.SchemeName);
             var userName = session.Principal?.GetClaim(Claims.Name);
-            return $"""{CredentialFields.Password(userName, takesFocus: false)}<p class="actions">{approve} {Deny}</p>""";
+            return $"{OfferProvider(http, code)}{CredentialFields.Password(userName, takesFocus: false)}{buttons}";
         }
 
         // Only the button that was pressed before: Enter after the code must not turn a denial into an approval.
         var chosen = http.Request.Form["decision"] == "approve" ? approve : Deny;
         return $"""{CredentialFields.Code(proof)}<p class="actions">{chosen}</p>""";
+    }
+
+    private static string? OfferProvider(HttpContext http, string code)
+    {
+        if (http.RequestServices.GetRequiredService<OidcOptions>().Provider is not { } provider)
+        {
+            return null;
+        }
+
+        var (address, host) = (Pages.Encode(OidcSignIn.AddressToConfirm(code)), Pages.Encode(provider.Host));
+        return $"""<p class="actions"><a class="button" href="{address}">Continue with {host}</a></p><p>Or use a local account:</p>""";
     }
 
     // The code alone at first: whoever types his password has seen before what for.

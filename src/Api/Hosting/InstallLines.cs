@@ -37,7 +37,10 @@ internal static class InstallLines
 
         var wget = authority is null ? "wget -qO-" : $"wget -qO- --no-check-certificate --pinnedpubkey={authority.KeyPin}";
         var pin = authority is null ? null : $" --authority {authority.Fingerprint}";
-        var rest = $"{address}/install.sh | sh -s -- --key {releaseKey}{pin}";
+
+        // Behind a proxy that it does not trust, the server would write http:// into the script.
+        var proxied = secure is null && server.Scheme == Uri.UriSchemeHttps && !ports.IsDirect(called) ? $" --server {address}" : null;
+        var rest = $"{address}/install.sh | sh -s -- --key {releaseKey}{pin}{proxied}";
         return new(address, HasPackages: true, $"{curl} {rest}", $"{wget} {rest}", authority?.Fingerprint, warning);
     }
 

@@ -29,6 +29,11 @@ internal static class Listening
         }
 
         var hasOwn = host.AddOwnCertificate(configuration, silo, TlsFiles.HasHttps(addresses), hasFiles: tls is not null);
+        if (!hasOwn)
+        {
+            tls?.RequireUsable();
+        }
+
         var proxies = TrustedProxies.Of(configuration);
         host.ConfigureServices(services =>
         {
@@ -70,9 +75,12 @@ internal static class Listening
             services.AddSingleton(provider => new OwnCertificate(
                 authority,
                 silo.PathOf(HttpsFiles.Certificate),
-                () => OwnNames.OfThisMachine().Concat(named),
+                () => OwnNames.OfThisMachine().Except(OwnNames.Autoconfigured()).Concat(named),
                 TimeProvider.System,
-                provider.GetRequiredService<ILogger<OwnCertificate>>()));
+                provider.GetRequiredService<ILogger<OwnCertificate>>())
+            {
+                Passing = OwnNames.Autoconfigured,
+            });
         });
         return true;
     }

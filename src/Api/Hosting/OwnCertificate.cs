@@ -34,6 +34,9 @@ internal sealed partial class OwnCertificate(
     private Issued? current;
     private long lookedAt;
 
+    /// <summary>Addresses that each new certificate gets, but that are no reason for one, because they change by themselves.</summary>
+    public Func<IEnumerable<string>> Passing { get; init; } = () => [];
+
     /// <summary>Who signs it.</summary>
     public OwnAuthority Authority => authority;
 
@@ -53,6 +56,7 @@ internal sealed partial class OwnCertificate(
             var names = WantedNames();
             if (current is null || !IsYoung(current, now) || !Fits(current, names))
             {
+                names.UnionWith(Passing());
                 current = Renewed(names, now);
             }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Text.RegularExpressions;
@@ -16,6 +17,8 @@ internal static partial class OwnNames
     public const string Setting = "Tls:Names";
 
     private const string HostsFile = "/etc/hosts";
+    private const string Ipv6File = "/proc/net/if_inet6";
+    private const int Permanent = 0x80;
 
     /// <summary>Those of the setting.</summary>
     /// <exception cref="CannotStartException">One is neither a name nor an address.</exception>
@@ -43,6 +46,15 @@ internal static partial class OwnNames
         var hosts = File.Exists(HostsFile) ? File.ReadAllText(HostsFile) : string.Empty;
         return ["localhost", "127.0.0.1", "::1", .. NamesOf(Dns.GetHostName(), hosts), .. addresses];
     }
+
+    /// <summary>This machine's IPv6 addresses that have a lifetime. With a changing prefix there is a new one every day.</summary>
+    public static IEnumerable<string> Autoconfigured() => File.Exists(Ipv6File) ? AutoconfiguredIn(File.ReadAllText(Ipv6File)) : [];
+
+    /// <summary>Those in the text of <c>/proc/net/if_inet6</c>, whose fifth column has the flags.</summary>
+    public static IEnumerable<string> AutoconfiguredIn(string table) => table.Split('\n')
+        .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        .Where(row => row.Length > 4 && (int.Parse(row[4], NumberStyles.HexNumber, CultureInfo.InvariantCulture) & Permanent) is 0)
+        .Select(row => Of(new IPAddress(Convert.FromHexString(row[0]))));
 
     /// <summary>A host's name, and the names that share a line with it in the text of <c>/etc/hosts</c>.</summary>
     public static IEnumerable<string> NamesOf(string hostName, string hosts)

@@ -77,6 +77,13 @@ internal sealed class PlainPort(string mark, IReadOnlyList<IPNetwork> proxies, F
         if (!isLetIn)
         {
             var secure = HttpsEndpoints.Called(http.Request, address: null) is { } called ? ports().Secure(called) : null;
+            if (secure is not null && HttpMethods.IsGet(http.Request.Method)
+                && http.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase))
+            {
+                http.Response.Redirect(secure.AbsoluteUri);
+                return;
+            }
+
             await TypedResults.Problem(Problems.PlainPortClosed(secure)).ExecuteAsync(http);
             return;
         }

@@ -39,7 +39,7 @@ internal sealed partial class ServerCertificates(ILoggerFactory loggers, OwnCert
     /// <param name="name">As <see cref="OwnNames"/> spells it.</param>
     public bool ShowsOwn(string name)
     {
-        if (own is null || files is null)
+        if (own is null || files?.Current(logger) is not { } theirs)
         {
             return own is not null;
         }
@@ -49,7 +49,6 @@ internal sealed partial class ServerCertificates(ILoggerFactory loggers, OwnCert
             return false;
         }
 
-        var theirs = files.Current(logger);
         if (!theirs.TargetCertificate.MatchesHostname(name))
         {
             return true;

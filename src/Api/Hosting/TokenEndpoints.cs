@@ -3,10 +3,10 @@ using Microsoft.AspNetCore;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Identity;
 using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Agents;
 using NannyOrleans.Api.HostRegistration;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Grains.Clusters;
-using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Protocol;
@@ -121,8 +121,7 @@ internal static class TokenEndpoints
         var node = grains.GetGrain<INodeGrain>(key.ToString());
         if (!request.IsRefreshTokenGrantType())
         {
-            // Stored before the token is out: an agent that has one is known. From the outside in, so that whoever finds the node finds
-            // its cluster too.
+            // Stored before the token is out: an agent that has one is known.
             if (!key.Cluster.IsMachine && await grains.GetGrain<IClusterGrain>(key.Cluster.Value).ProveMembership(
                     new(key.Node, request.DeviceCode!, (string?)request[Membership.ProofParameter], (string?)request[Membership.KeyParameter])) is { } unproven)
             {
@@ -130,12 +129,9 @@ internal static class TokenEndpoints
             }
 
             await earlier.End(key, request.DeviceCode!);
-            var enrolment = new Domain.Nodes.Enrolment(agent, principal.GetClaim(Registration.Hostname)!, principal.GetClaim(Registration.ClusterName)!);
-            await grains.GetGrain<IFleetGrain>(0).Add(key.Cluster);
-            await grains.GetGrain<IClusterGrain>(key.Cluster.Value).Enrol(key.Node, enrolment);
-            await node.Enrol(enrolment);
+            await grains.Enrol(principal);
         }
-        else if (!await node.IsAgent(agent))
+        else if (!await node.IsAgent(agent) && !await grains.TryReadmit(principal))
         {
             return Refuse("This agent is not registered for its host any more: it was revoked, or another one was approved.");
         }

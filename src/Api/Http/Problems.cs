@@ -11,8 +11,10 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Silo.Storage;
 using Npgsql;
 
 namespace NannyOrleans.Api.Http;
@@ -162,6 +164,11 @@ internal static class Problems
     public static ProblemHttpResult Foreign() => TypedResults.Problem(Of(
         StatusCodes.Status403Forbidden, "cross-site", "With a cookie, this is only allowed from a page of this server (Sec-Fetch-Site or Origin). Programs use a token."));
 
+    /// <summary>The reason for a failed write when the database's disk is full; null when it is not, or this process can't tell.</summary>
+    public static string? DescribeFullDisk(HttpContext http) => http.RequestServices.GetService<IStorageRoom>() is { IsFull: true }
+        ? "The disk of the server's database is full. Free some space, then try again."
+        : null;
+
     /// <summary>Whether an exception means that a silo or its storage could not be reached or did not answer.</summary>
     public static bool IsUnavailable(Exception exception) =>
         exception is OrleansException or TimeoutException or OrleansMessageRejectionException || IsDatabaseAway(exception);
@@ -169,7 +176,7 @@ internal static class Problems
     // The accounts' database is this process's own; what a silo says of its own comes as its exception, or as one of Orleans' where it can't be made here.
     // One that takes no writes is as good as away for who wants to write.
     private static bool IsDatabaseAway(Exception exception) =>
-        exception is DbException { IsTransient: true } or PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction }
+        PostgresDatabase.IsAway(exception) || exception is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction }
         || (exception is not DbException && exception.InnerException is { } inner && IsDatabaseAway(inner));
 
     private static ProblemDetails Of(int status, string code, string detail) => new()
@@ -231,6 +238,9 @@ internal static class Problems
                     await Results.Problem(
                         Of(StatusCodes.Status503ServiceUnavailable, ReleaseGate.OlderRelease,
                             "Some servers still run an older release; try again once all are upgraded.")).ExecuteAsync(httpContext);
+                    return true;
+                case DbException or DbUpdateException or OrleansException when DescribeFullDisk(httpContext) is { } full:
+                    await Results.Problem(Of(StatusCodes.Status503ServiceUnavailable, "unavailable", full)).ExecuteAsync(httpContext);
                     return true;
                 case { } when IsUnavailable(exception):
                     await Results.Problem(Of(StatusCodes.Status503ServiceUnavailable, "unavailable", "The server can't answer at the moment; try again.")).ExecuteAsync(httpContext);

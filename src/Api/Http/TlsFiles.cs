@@ -1,6 +1,4 @@
 using System.Net.Security;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using NannyOrleans.Silo;
 using NannyOrleans.Silo.Settings;
 
@@ -8,7 +6,7 @@ namespace NannyOrleans.Api.Http;
 
 /// <summary>
 /// The administrator's certificate, for where no proxy in front ends TLS: PEM files as certbot and all others write them. They are read
-/// again when they have changed, so that a renewal needs no restart; one that can't be used is said once, and the one before stays.
+/// again when they have changed, so that a renewal needs no restart; while they can't be used, the previous certificate stays.
 /// </summary>
 internal sealed partial class TlsFiles
 {
@@ -19,7 +17,8 @@ internal sealed partial class TlsFiles
     public const string CertificateSetting = "Tls:CertificateFile";
 
     /// <setting name="NANNY_Tls__KeyFile" default="none">
-    /// The key of that certificate, in a PEM file without a password. A key that other users can read is refused.
+    /// The key of that certificate, in a PEM file without a password. The server's user must be able to read both files,
+    /// and a key that everybody can read is refused.
     /// </setting>
     public const string KeySetting = "Tls:KeyFile";
 
@@ -33,20 +32,22 @@ internal sealed partial class TlsFiles
     private readonly string keyFile;
     private readonly TimeProvider clock;
     private readonly Lock looking = new();
-    private string read;
+    private PemCertificate? read;
     private long lookedAt;
-    private SslStreamCertificateContext current;
+    private SslStreamCertificateContext? current;
+    private string? loggedProblem;
 
     private TlsFiles(string certificateFile, string keyFile, TimeProvider clock)
     {
         (this.certificateFile, this.keyFile, this.clock) = (certificateFile, keyFile, clock);
-        read = Read();
-        current = Load(read);
-        lookedAt = clock.GetTimestamp();
+        Reload();
     }
 
-    /// <summary>The files that the settings name; null where they name none.</summary>
-    /// <exception cref="CannotStartException">One is missing, or they are no certificate with its key, or everybody may read the key.</exception>
+    /// <summary>Why the files could not be used when they were last read; null when they could.</summary>
+    public string? Problem { get; private set; }
+
+    /// <summary>The files that the settings name, usable or not; null where they name none.</summary>
+    /// <exception cref="CannotStartException">Only one of them is named.</exception>
     public static TlsFiles? Read(IConfiguration configuration, TimeProvider clock)
     {
         var certificate = Section.Text(configuration, CertificateSetting, SettingForm.Name);
@@ -75,70 +76,59 @@ internal sealed partial class TlsFiles
         }
     }
 
-    /// <summary>The one to show now.</summary>
-    internal SslStreamCertificateContext Current(ILogger<TlsFiles> logger)
+    /// <summary>For a server that has no other certificate to fall back to.</summary>
+    /// <exception cref="CannotStartException">The files can't be used.</exception>
+    public void RequireUsable()
+    {
+        if (Problem is not null)
+        {
+            throw new CannotStartException($"{CertificateVariable} and {KeyVariable} can't be used: {Problem}");
+        }
+    }
+
+    /// <summary>The certificate to show now; null if the files have not been usable since the start.</summary>
+    internal SslStreamCertificateContext? Current(ILogger<TlsFiles> logger)
     {
         lock (looking)
         {
-            if (clock.GetElapsedTime(lookedAt) < LookEvery)
+            var before = current;
+            if (clock.GetElapsedTime(lookedAt) >= LookEvery)
             {
-                return current;
+                Reload();
             }
 
-            lookedAt = clock.GetTimestamp();
-            var seen = read;
-            try
+            if (current != before)
             {
-                seen = Read();
-                if (seen != read)
-                {
-                    current = Load(seen);
-                    Log.Changed(logger, certificateFile, current.TargetCertificate.NotAfter.ToUniversalTime());
-                }
-            }
-            catch (CannotStartException unusable) // half of a renewal, for instance: the other half will come
-            {
-                Log.Unusable(logger, unusable.Message);
+                Log.Changed(logger, certificateFile, current!.TargetCertificate.NotAfter.ToUniversalTime());
             }
 
-            read = seen;
+            if (Problem is not null && Problem != loggedProblem)
+            {
+                Log.Unusable(logger, current is null ? "the server's own is used" : "the one before stays", Problem);
+            }
+
+            loggedProblem = Problem;
             return current;
         }
     }
 
-    private string Read()
+    private void Reload()
     {
+        lookedAt = clock.GetTimestamp();
         try
         {
-            if (File.GetUnixFileMode(keyFile).HasFlag(UnixFileMode.OtherRead))
+            var seen = PemCertificate.Read(certificateFile, keyFile);
+            if (seen != read)
             {
-                throw new CannotStartException(
-                    $"{KeyVariable}: everybody on this machine may read {keyFile}. Remove that permission (chmod o-r).");
+                current = seen.Load();
+                read = seen;
             }
 
-            return $"{File.ReadAllText(certificateFile)}\n\0{File.ReadAllText(keyFile)}";
+            Problem = null;
         }
-        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        catch (CannotStartException unusable) // half of a renewal, for instance: the other half will come
         {
-            throw new CannotStartException($"{CertificateVariable} or {KeyVariable} can't be read: {unreadable.Message}", unreadable);
-        }
-    }
-
-    private SslStreamCertificateContext Load(string both)
-    {
-        var (certificate, key) = (both[..both.IndexOf('\0', StringComparison.Ordinal)], both[(both.IndexOf('\0', StringComparison.Ordinal) + 1)..]);
-        try
-        {
-            var chain = new X509Certificate2Collection();
-            chain.ImportFromPem(certificate);
-            return SslStreamCertificateContext.Create(X509Certificate2.CreateFromPem(certificate, key), chain, offline: true);
-        }
-        catch (Exception wrong) when (wrong is CryptographicException or ArgumentException)
-        {
-            throw new CannotStartException(
-                $"{CertificateVariable} ({certificateFile}) and {KeyVariable} ({keyFile}) are no certificate with its private key, "
-                + $"in PEM: {wrong.Message}",
-                wrong);
+            Problem = unusable.Message;
         }
     }
 
@@ -147,7 +137,7 @@ internal sealed partial class TlsFiles
         [LoggerMessage(5251, LogLevel.Information, "The certificate {File} has changed; it is good until {Until:u}")]
         public static partial void Changed(ILogger logger, string file, DateTime until);
 
-        [LoggerMessage(5252, LogLevel.Error, "The certificate has changed and can't be used, so the one before stays: {Reason}")]
-        public static partial void Unusable(ILogger logger, string reason);
+        [LoggerMessage(5252, LogLevel.Error, "The certificate can't be used, so {Fallback}: {Reason}")]
+        public static partial void Unusable(ILogger logger, string fallback, string reason);
     }
 }

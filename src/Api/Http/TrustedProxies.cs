@@ -6,7 +6,7 @@ using NannyOrleans.Silo.Settings;
 namespace NannyOrleans.Api.Http;
 
 /// <summary>Whose word counts for who asks and by which address people know this server: <c>X-Forwarded-For</c>, <c>-Proto</c>, <c>-Host</c>, <c>-Prefix</c>.</summary>
-internal static class TrustedProxies
+internal static partial class TrustedProxies
 {
     /// <setting name="NANNY_Api__TrustedProxies" default="none">
     /// Proxies on other machines whose <c>X-Forwarded-*</c> headers are trusted: addresses or networks, separated by commas. The server's
@@ -18,6 +18,25 @@ internal static class TrustedProxies
     {
         var networks = Of(configuration); // now and not at the first request
         services.Configure<ForwardedHeadersOptions>(forwarded => Configure(forwarded, networks));
+    }
+
+    /// <summary>Applies the headers of trusted proxies, and logs the first request that has come through another one.</summary>
+    public static void UseTrustedProxies(this WebApplication app)
+    {
+        var hasWarned = 0;
+        app.UseForwardedHeaders();
+        app.Use((http, next) =>
+        {
+            // A header that was applied has been renamed by now.
+            var headers = http.Request.Headers;
+            if (headers.ContainsKey("X-Forwarded-Proto") && !headers.ContainsKey("X-Original-Proto")
+                && Interlocked.Exchange(ref hasWarned, 1) is 0)
+            {
+                LogUntrusted(app.Logger, http.Connection.RemoteIpAddress);
+            }
+
+            return next(http);
+        });
     }
 
     /// <summary>The networks that are configured.</summary>
@@ -41,6 +60,11 @@ internal static class TrustedProxies
             forwarded.KnownIPNetworks.Add(network);
         }
     }
+
+    [LoggerMessage(
+        5257, LogLevel.Warning, "{Address} sends X-Forwarded headers, which are ignored. If it is your proxy, add it to "
+        + "NANNY_Api__TrustedProxies")]
+    private static partial void LogUntrusted(ILogger logger, System.Net.IPAddress? address);
 
     private static System.Net.IPNetwork Parse(string said)
     {

@@ -12,9 +12,11 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.FeatureLevels;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Api.Protections;
 
@@ -50,6 +52,11 @@ internal static class RevertEndpoints
 
         var all = await grains.GetGrain<IGroupsGrain>(0).All();
         var policy = ProtectionScopes.Of(all.Protections, (guest ?? machine).Id, await grains.GroupsOf(all.Rules, machine));
+        if (await grains.HoldsServer(machine))
+        {
+            policy = policy with { Rollback = RollbackRule.Never };
+        }
+
         var options = await grains.ListRevertOptions(machine, clock.GetUtcNow());
         return TypedResults.Ok(new RepairsView(RepairSteps.List(machine, guest, policy), Array.ConvertAll(options, Describe)));
     }

@@ -45,4 +45,15 @@ public sealed record ServerView(
 
     /// <summary>Why this process does not call, or why its last call has failed; null when there is no problem.</summary>
     public string? HeartbeatProblem { get; init; }
+
+    /// <summary>The servers of this installation; null when they can't be listed at the moment.</summary>
+    public IReadOnlyList<ServerMemberView>? Members { get; init; }
 }
+
+/// <summary>One server of an installation.</summary>
+/// <param name="Name">Its machine's name and, with PostgreSQL, its address.</param>
+/// <param name="Role"><c>server</c>, or <c>api</c> and <c>silo</c> where those are separate processes.</param>
+/// <param name="Status"><c>online</c>, <c>missing</c> or <c>unknown</c>.</param>
+/// <param name="Version">Its version; null when not known.</param>
+/// <param name="LastSeenAt">Its last report; null when not known.</param>
+public sealed record ServerMemberView(string Name, string Role, string Status, string? Version, DateTimeOffset? LastSeenAt);

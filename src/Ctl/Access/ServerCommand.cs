@@ -13,14 +13,16 @@ internal static class ServerCommand
 
     public static Command Build()
     {
-        var command = NamedThings.Plain("server", "Show the server's version and settings.", async call =>
+        var command = NamedThings.Plain("server", "Show the server's version and settings, and the other servers.", async call =>
         {
             var server = await call.Get<ServerView>("api/server");
             var listing = Listing.For(call.Parsed);
             if (!listing.Write(server))
             {
-                var rows = server.Document.Select(field => Answer.Of(new Setting(field.Key, Listing.Plain(field.Value))));
-                listing.Write(Columns, [.. rows], null);
+                var settings = server.Document.Where(field => field.Key is not "members" || field.Value is null)
+                    .Select(field => new Setting(field.Key, Listing.Plain(field.Value)));
+                var members = (server.Value.Members ?? []).Select(member => new Setting("member", Describe(member)));
+                listing.Write(Columns, [.. settings.Concat(members).Select(Answer.Of)], null);
             }
 
             return null;
@@ -28,7 +30,22 @@ internal static class ServerCommand
         command.Subcommands.Add(InstallLine());
         command.Subcommands.Add(ClosePlainPort());
         command.Subcommands.Add(OpenPlainPort());
+        command.Subcommands.Add(Forget());
         return NamedThings.With(command, Listing.Option);
+    }
+
+    private static string Describe(ServerMemberView member) => $"{member.Name} ({member.Role}): {member.Status}";
+
+    private static Command Forget()
+    {
+        var name = new Argument<string>("NAME") { Description = "The server, as nannyctl server lists it." };
+        var command = NamedThings.Plain("forget", "Stop expecting a server that is gone for good.", call =>
+        {
+            var member = call.Parsed.GetValue(name)!;
+            return call.Do(HttpMethod.Delete, $"api/server/members/{Uri.EscapeDataString(member)}", $"{member} is no longer expected.");
+        });
+        command.Arguments.Add(name);
+        return command;
     }
 
     private static Command InstallLine()

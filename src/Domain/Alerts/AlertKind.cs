@@ -301,8 +301,24 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         ["server-restored"] = new("This server was restored", "Check the held packages and settings. Then run: nannyctl schedule resume.")
         {
-            Begins = "when the server starts from a restored backup.",
+            Begins = "when the server starts from a restored backup, or finds that its data has gone back in time.",
             Ends = "when you resume the schedules.",
+        },
+        ["server-missing"] = new(
+            "Servers are missing", "Start the server and read its log. If it is gone for good, run: nannyctl server forget NAME.")
+        {
+            Begins = "six minutes after one of several servers on the same database last reported.",
+        },
+        ["server-disk-full"] = new("The server's disk is full", "Free some space or enlarge the disk. The server then recovers by itself.")
+        {
+            Begins = "when the database can't be written for lack of space. It is sent at most twice a day, and never listed or muted, "
+                + "because it can't be stored. Targets of the kind `proxmox` don't get it.",
+        },
+        ["certificate-unusable"] = new(
+            "Your certificate can't be used",
+            "Fix the files; no restart is needed. Until then, the server uses your previous certificate or one from its self-signed CA.")
+        {
+            Begins = "when the files in `NANNY_Tls__CertificateFile` and `NANNY_Tls__KeyFile` can't be read or don't match.",
         },
         ["target-failing"] = new("Notifications do not arrive", "Fix the target and send a test. Its messages are kept until it works.")
         {

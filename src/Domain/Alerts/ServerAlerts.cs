@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Servers;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Alerts;
@@ -23,6 +24,10 @@ public sealed record ServerFacts(string Machine, DateTimeOffset BackedUpAt, IRea
     /// <summary>True when its last backup was skipped for lack of room.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsBackupSkipped { get; init; }
+
+    /// <summary>Why the administrator's certificate can't be used there; null when it can, or there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? CertificateProblem { get; init; }
 }
 
 /// <summary>Finds what is the matter with the server, its schedules and its targets.</summary>
@@ -57,6 +62,12 @@ public static class ServerAlerts
             yield return new("backup-skipped", AlertLevel.Warning, $"backup-skipped/{server.Machine}", text, "/settings");
         }
 
+        foreach (var server in servers.Where(server => server.CertificateProblem is not null))
+        {
+            var text = $"Your certificate can't be used on {server.Machine}: {server.CertificateProblem}";
+            yield return new("certificate-unusable", AlertLevel.Warning, $"certificate-unusable/{server.Machine}", text, "/settings");
+        }
+
         var days = settings.Limit([], limits => limits.BackupDays);
         if (days > 0 && servers.All(server => now > server.BackedUpAt.AddDays(days)))
         {
@@ -74,8 +85,25 @@ public static class ServerAlerts
         }
 
         var key = $"server-restored/{restore.Backup!.RestoredAt.ToUnixTimeSeconds()}";
-        return new("server-restored", AlertLevel.Warning, key, text, "/schedules");
+        return new("server-restored", restore.Backup.IsRewind ? AlertLevel.Error : AlertLevel.Warning, key, text, "/schedules");
     }
+
+    /// <summary>The servers of this installation that have stopped reporting.</summary>
+    public static IEnumerable<Alert> Of(ServerMembers members) => members.All.Where(member => member.LastSeenAt is not null).Select(
+        member => new Alert(
+            "server-missing", AlertLevel.Warning, $"server-missing/{member.Name}",
+            $"NannyOrleans server {member.Name} has been missing since {member.LastSeenAt:u}", "/settings")
+        {
+            AfterMinutes = FailureMinutes,
+        });
+
+    /// <summary>A full disk. It can't be stored like other alerts, so it is sent from memory.</summary>
+    public static Alert OfFullDisk(DateTimeOffset now) => new(
+        "server-disk-full", AlertLevel.Error, "server-disk-full",
+        "The disk of NannyOrleans' database is full, so it installs no updates and sends no other alerts", "/settings")
+    {
+        BeganAt = now,
+    };
 
     /// <summary>A run that waits for approval, or has ended lately; null for another.</summary>
     public static Alert? Of(Schedule schedule, RunSummary run, DateTimeOffset now)

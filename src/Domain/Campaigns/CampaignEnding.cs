@@ -104,7 +104,8 @@ internal static class CampaignEnding
         CampaignState campaign, NodeProgress node, string? reason, ClusterPicture picture, DateTimeOffset now, Func<JobId> next) =>
         now < node.Since + RetryAfter ? campaign : CampaignSteps.PutBack(campaign, node, picture, $"Retrying: {reason}", now, next);
 
-    private static CampaignState End(CampaignState campaign, DateTimeOffset now, string? note = null)
+    /// <summary>Ends it now. Without a note, its timeline says that everything is put back.</summary>
+    public static CampaignState End(CampaignState campaign, DateTimeOffset now, string? note = null)
     {
         if (note is null && campaign.Current is { Guests: { } moves } last && moves.Any(move => MoveWords.DidNotComeHome(move, last.Node)))
         {

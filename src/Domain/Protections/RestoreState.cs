@@ -1,11 +1,32 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Protections;
 
 /// <summary>The backup that this server's data was restored from.</summary>
 /// <param name="MadeAt">When the backup was made.</param>
 /// <param name="RestoredAt">When it was restored. It tells one restore from another.</param>
-public sealed record RestoredBackup(DateTimeOffset MadeAt, DateTimeOffset RestoredAt);
+public sealed record RestoredBackup(DateTimeOffset MadeAt, DateTimeOffset RestoredAt)
+{
+    /// <summary>
+    /// True when nobody ran <c>restore</c>, and the server itself found that its data had gone back. Both times are then that moment.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRewind { get; init; }
+
+    /// <summary>
+    /// True for an agent whose approval was lost with this restore. Its token proves the approval, and its id says when that was. An
+    /// agent stays out if an administrator has revoked or replaced the node's agent since.
+    /// </summary>
+    public bool HasLostApprovalOf(AgentId agent, NodeState node)
+    {
+        var isNodeAsBackedUp = node.Agent is { } known ? ApprovedAt(known) <= MadeAt : node.Epoch is 0;
+        return isNodeAsBackedUp && MadeAt < ApprovedAt(agent) && ApprovedAt(agent) < RestoredAt;
+
+        static DateTimeOffset ApprovedAt(AgentId id) => JobId.Parse(id.Value).Time;
+    }
+}
 
 /// <summary>What is stored of the server's last restore. A step that changes nothing gives the same state.</summary>
 public sealed record RestoreState
@@ -35,6 +56,25 @@ public sealed record RestoreState
     public RestoreState Begin(RestoredBackup backup, DateTimeOffset now) =>
         Backup == backup ? this : new() { Backup = backup, StartedAt = now };
 
+    /// <summary>Numbers the restores, so that a mark from before a known one is not taken for news; 0 before the first.</summary>
+    public long Generation() => Backup?.RestoredAt.ToUnixTimeMilliseconds() ?? 0;
+
+    /// <summary>Takes the proof that data was lost: a mark of this generation, or of a later one, that the data does not have.</summary>
+    public RestoreState Rewind(long generationOfMark, DateTimeOffset now)
+    {
+        if (generationOfMark < Generation())
+        {
+            return this;
+        }
+
+        // The clock may have gone back with the data.
+        var at = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(now.ToUnixTimeMilliseconds(), generationOfMark + 1));
+        return Begin(new(at, at) { IsRewind = true }, now);
+    }
+
+    /// <summary>True while nothing may be changed on any machine, because holds, freezes or cancellations may be missing.</summary>
+    public bool HoldsWork() => Backup is { IsRewind: true } && !IsResumed;
+
     /// <summary>True while the schedules have to store their pause.</summary>
     public bool NeedsPause() => Backup is not null && !HasPaused;
 
@@ -53,6 +93,12 @@ public sealed record RestoreState
         if (Backup is null || IsResumed)
         {
             return null;
+        }
+
+        if (Backup.IsRewind)
+        {
+            return $"This server's data has gone back in time (noticed at {StartedAt:u}), as after a snapshot rollback or a database "
+                + "failover. Schedules are paused, and no task may change a machine";
         }
 
         return $"This server was restored from its backup of {Backup.MadeAt:u}, so all schedules are paused";

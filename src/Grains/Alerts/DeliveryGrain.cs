@@ -25,6 +25,13 @@ public interface IMessageSender
     Task<SendResult> Send(StoredTarget target, Message message);
 }
 
+/// <summary>Knows whether the database can be written.</summary>
+public interface IStorageRoom
+{
+    /// <summary>True when its disk is full, or was a moment ago.</summary>
+    bool IsFull { get; }
+}
+
 /// <summary>Sends to one target; key: the target's id.</summary>
 [GrainInterfaceType("delivery")]
 public interface IDeliveryGrain : IGrainWithStringKey
@@ -54,7 +61,8 @@ public interface IDeliveryGrain : IGrainWithStringKey
 [GrainType("delivery")]
 internal sealed partial class DeliveryGrain(
     [PersistentState("delivery")] IPersistentState<Delivery> stored, IAlertLog log, IComplianceHistory history, IMessageSender sender,
-    RefusedMessages refused, Announcer changes, TimeProvider clock, ILogger<DeliveryGrain> logger) : Grain, IDeliveryGrain
+    RefusedMessages refused, IStorageRoom room, UnstoredMessages unstored, Announcer changes, TimeProvider clock,
+    ILogger<DeliveryGrain> logger) : Grain, IDeliveryGrain
 {
     private const int MostAtOnce = 5;
     private readonly long activated = clock.GetTimestamp();
@@ -78,6 +86,7 @@ internal sealed partial class DeliveryGrain(
             foreach (var (name, target) in settings.Targets.Where(named => named.Value.Id == this.GetPrimaryKeyString()))
             {
                 var rules = settings.Rules.Where(rule => rule.Value.Targets is null or [] || rule.Value.Targets.Contains(name));
+                await ReportFullDisk(target, rules.Select(rule => rule.Value));
                 await Gather(target, rules.ToDictionary());
                 await Send(target);
             }
@@ -146,6 +155,17 @@ internal sealed partial class DeliveryGrain(
             {
                 await stored.Replace(decide(State), this);
             }
+        }
+    }
+
+    // Nothing can be stored now, not even the task that would send through Proxmox.
+    private async Task ReportFullDisk(StoredTarget target, IEnumerable<NotificationRule> rules)
+    {
+        var alert = ServerAlerts.OfFullDisk(clock.GetUtcNow());
+        if (target.Shown.Kind is not "proxmox" && room.IsFull && unstored.IsDue(target.Id) && rules.Any(rule => rule.Matches(alert)))
+        {
+            var id = NewId();
+            unstored.Record(target.Id, await sender.Send(target, Message.Of(id, [alert with { Id = id }])));
         }
     }
 

@@ -9,6 +9,7 @@ using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Exceptions;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
@@ -162,6 +163,11 @@ internal sealed partial class WatchGrain(
         ServerFacts[] heard = [.. servers.Values.Where(server => now - server.At < AlertMachine.Quiet).Select(server => server.Facts)];
         search.Present.AddRange(ServerAlerts.Of(heard, settings, now));
         search.Present.AddRange(ServerAlerts.OfPasses(heard.SelectMany(server => server.FailingPasses).Concat(passes.Failing())));
+
+        if (await GrainFactory.AreAllSilosUpgraded())
+        {
+            search.Present.AddRange(ServerAlerts.Of(await GrainFactory.Servers().Get()));
+        }
 
         await SearchSchedules(search, now);
         await Alone(search, "the planned installations", cluster: null, () => SearchBatches(search, now));

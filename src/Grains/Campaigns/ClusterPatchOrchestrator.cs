@@ -25,6 +25,7 @@ internal sealed partial class ClusterPatchOrchestrator(
     [PersistentState("campaign")] IPersistentState<CampaignState> stored,
     ICampaignHistory history,
     PatchSettings settings,
+    DataWatch data,
     Instruments instruments,
     Announcer changes,
     TimeProvider clock,
@@ -82,6 +83,11 @@ internal sealed partial class ClusterPatchOrchestrator(
             return tooNew;
         }
 
+        if (await data.Check() is { HoldsWork: true })
+        {
+            return RewoundCampaigns.Refusal;
+        }
+
         // While one is under way it is refused whatever its plan, and the turns of that one wait for no agent.
         var plan = stored.State.IsOver ? await Plan(order) : new(order, [], null, null);
         if (stored.State.IsOver)
@@ -110,6 +116,11 @@ internal sealed partial class ClusterPatchOrchestrator(
 
     public async Task<Outcome<CampaignState>> Resume(JobId id, string by, DateTimeOffset? windowEnd)
     {
+        if (await IsRewound())
+        {
+            return RewoundCampaigns.Refusal;
+        }
+
         if (stored.State.Id == id && KernelHalt.NodeOf(stored.State) is { } node)
         {
             var seen = await GrainFactory.NewReportOf(Id, node.Node, clock);
@@ -230,8 +241,16 @@ internal sealed partial class ClusterPatchOrchestrator(
     {
         if (!isArmed)
         {
-            await this.RegisterOrUpdateReminder(Reminder, ReminderPeriod, ReminderPeriod);
-            isArmed = true;
+            try
+            {
+                await this.RegisterOrUpdateReminder(Reminder, ReminderPeriod, ReminderPeriod);
+                isArmed = true;
+            }
+            catch (Exception failure)
+            {
+                Log.NotArmed(logger, this.GetPrimaryKeyString(), failure); // the caller only gets 503
+                throw;
+            }
         }
     }
 
@@ -257,6 +276,7 @@ internal sealed partial class ClusterPatchOrchestrator(
                 await Tell();
             }
 
+            await StopIfRewound();
             while (HasMore && await TakeSteps())
             {
             }
@@ -277,6 +297,28 @@ internal sealed partial class ClusterPatchOrchestrator(
             // The tick is a loop's turn: whatever failed is looked at again by the next one.
             Log.NotLooked(logger, this.GetPrimaryKeyString(), failure);
         }
+    }
+
+    // The last status is a few seconds old at most, and the nodes check again before they send a job.
+    private async Task<bool> IsRewound() => data.Last is not { HoldsWork: false } && await data.Check() is { HoldsWork: true };
+
+    private async Task StopIfRewound()
+    {
+        if (stored.State.IsOver || !await IsRewound())
+        {
+            return;
+        }
+
+        var stopped = RewoundCampaigns.Stop(stored.State, clock.GetUtcNow());
+        if (stopped.IsOver)
+        {
+            foreach (var work in CampaignMachine.ToCancel(stored.State with { Status = CampaignStatus.Aborting }))
+            {
+                await Workers.Cancel(work);
+            }
+        }
+
+        await Store(stopped);
     }
 
     /// <summary>Takes what steps can be taken now, and has done what is due.</summary>
@@ -460,5 +502,9 @@ internal sealed partial class ClusterPatchOrchestrator(
         [LoggerMessage(2403, LogLevel.Error, "Cluster {Cluster}: the rolling update could not read its state, trying again",
             EventName = "CampaignNotLooked")]
         public static partial void NotLooked(ILogger logger, string cluster, Exception failure);
+
+        [LoggerMessage(2404, LogLevel.Error, "Cluster {Cluster}: this server can't store reminders. If that lasts, restart it",
+            EventName = "CampaignNotArmed")]
+        public static partial void NotArmed(ILogger logger, string cluster, Exception failure);
     }
 }

@@ -1,5 +1,7 @@
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Grains.History;
+using Orleans.Concurrency;
 
 namespace NannyOrleans.Grains.Fleet;
 
@@ -13,7 +15,7 @@ public interface IRestoreMark
     Task Clear();
 }
 
-/// <summary>The server's last restore from a backup. There is one, key 0. It calls no other grain, and each change is idempotent.</summary>
+/// <summary>The last time that the server's data went back. There is one, key 0. It calls no other grain, and each change is idempotent.</summary>
 [GrainInterfaceType("restore")]
 public interface IRestoreGrain : IGrainWithIntegerKey
 {
@@ -32,6 +34,15 @@ public interface IRestoreGrain : IGrainWithIntegerKey
     /// <inheritdoc cref="RestoreState.Hear"/>
     [Alias("Hear")]
     Task Hear(string node);
+
+    /// <summary>Returns the status of the data, and whether it lacks an earlier mark. Changes nothing.</summary>
+    [AlwaysInterleave]
+    [Alias("Check")]
+    Task<DataStatus> Check(string? mark);
+
+    /// <inheritdoc cref="RestoreState.Rewind"/>
+    [Alias("Rewind")]
+    Task Rewind(long generationOfMark);
 }
 
 /// <summary>Finds the <see cref="IRestoreGrain"/>.</summary>
@@ -43,8 +54,8 @@ public static class RestoreReading
 
 [GrainType("restore")]
 internal sealed class RestoreGrain(
-    [PersistentState("restore")] IPersistentState<RestoreState> stored, IEnumerable<IRestoreMark> marks, TimeProvider clock)
-    : Grain, IRestoreGrain
+    [PersistentState("restore")] IPersistentState<RestoreState> stored, IEnumerable<IRestoreMark> marks, DataMarks dataMarks,
+    IAuditLog audit, TimeProvider clock) : Grain, IRestoreGrain
 {
     // Nobody gets an answer before the mark is taken, so nothing acts on restored data without knowing of it.
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
@@ -66,4 +77,33 @@ internal sealed class RestoreGrain(
     public Task Resumed() => stored.Replace(stored.State.Resumed(), this);
 
     public Task Hear(string node) => stored.Replace(stored.State.Hear(NodeKey.Parse(node)), this);
+
+    public async Task<DataStatus> Check(string? mark)
+    {
+        // The new mark is read first. In the other order, a failover in between would replace the old one unnoticed.
+        var state = stored.State;
+        var newest = await audit.Find(new(1)) is [var entry] ? entry : null;
+        long? lost = null;
+        if (dataMarks.Read(mark) is { } seen && seen.Generation >= state.Generation()
+            && (seen.Generation > state.Generation() || !await seen.IsIn(audit)))
+        {
+            lost = seen.Generation;
+        }
+
+        var rewoundAt = state.Backup is { IsRewind: true } rewind ? rewind.RestoredAt : (DateTimeOffset?)null;
+        return new(
+            new(dataMarks.Write(state.Generation(), newest), rewoundAt),
+            state.Generation(), newest?.Sequence ?? 0, state.HoldsWork(), state.NeedsPause(), lost);
+    }
+
+    public async Task Rewind(long generationOfMark)
+    {
+        var now = clock.GetUtcNow();
+        var next = stored.State.Rewind(generationOfMark, now);
+        if (!ReferenceEquals(next, stored.State))
+        {
+            await stored.Replace(next, this);
+            await audit.Add(new(now, "server", "detect-data-loss", "server", "done", "entries before this one are missing"));
+        }
+    }
 }

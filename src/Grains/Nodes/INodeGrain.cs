@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Metrics;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -23,6 +24,10 @@ public interface INodeGrain : IGrainWithStringKey
     /// <summary>Takes the agent's power away: it is cut off, and its unfinished jobs end. Repeating it changes nothing.</summary>
     [Alias("Revoke")]
     Task Revoke();
+
+    /// <inheritdoc cref="RestoredBackup.HasLostApprovalOf"/>
+    [Alias("HasLostApproval")]
+    Task<bool> HasLostApproval(AgentId agent, RestoredBackup backup);
 
     /// <summary>Revokes the agent, ends all jobs, and drops what the node has reported. Idempotent.</summary>
     [Alias("Forget")]

@@ -3,24 +3,24 @@ using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Grains.Nodes;
 
-/// <summary>Gives an installation the holds of all rollbacks up to the moment when it is sent. Other jobs pass unchanged.</summary>
+/// <summary>
+/// Gives an installation the holds of all rollbacks up to the moment when it is sent, and makes jobs wait while those may be incomplete.
+/// </summary>
 internal sealed class JobHolds(
-    NodeStore store, RollbackGate gate, JobResultRecorder results, DispatchTimer retry, PatchSettings settings, ILogger logger)
+    NodeStore store, RollbackGate gate, RewindGate rewind, JobResultRecorder results, DispatchTimer retry, PatchSettings settings,
+    ILogger logger)
 {
     /// <summary>Adds the holds to a job that is not queued yet. Returns null if they can't be known now; its turn adds them then.</summary>
     public async Task<OutboxEntry?> TryAddToNew(OutboxEntry entry)
     {
-        if (!RememberedRollbacks.Installs(entry))
-        {
-            return entry;
-        }
-
         try
         {
-            return await gate.FindWaitReason(entry) is null ? await AddCurrentHolds(entry) : null;
+            var mustWait = await rewind.Holds(entry) || await FindAwaitedRollbacks(entry) is not null;
+            return mustWait ? null : await AddCurrentHolds(entry);
         }
         catch (Exception failure)
         {
@@ -29,15 +29,10 @@ internal sealed class JobHolds(
         }
     }
 
-    /// <summary>Adds the holds to a queued job and stores them. Returns null while the job has to wait for rollbacks.</summary>
+    /// <summary>Adds the holds to a queued job and stores them. Returns null while the job has to wait.</summary>
     public async Task<OutboxEntry?> TryAddToQueued(OutboxEntry entry)
     {
-        if (!RememberedRollbacks.Installs(entry))
-        {
-            return entry;
-        }
-
-        if (await DeferIfRollbacksUnknown(entry))
+        if (await DeferIfUnsafe(entry))
         {
             return null;
         }
@@ -53,16 +48,22 @@ internal sealed class JobHolds(
         return withHolds;
     }
 
-    /// <summary>Returns true if a job has to wait for rollbacks. Its operation then shows why, and a retry is scheduled.</summary>
-    public async Task<bool> DeferIfRollbacksUnknown(OutboxEntry entry)
+    /// <summary>Returns true if a job must not be sent now. Its operation then shows why, and a retry is scheduled.</summary>
+    public async Task<bool> DeferIfUnsafe(OutboxEntry entry)
     {
-        if (!RememberedRollbacks.Installs(entry) || await gate.FindWaitReason(entry) is not { } awaited)
+        var isRewound = await rewind.Holds(entry);
+        if ((isRewound ? RewindGate.Awaited : await FindAwaitedRollbacks(entry)) is not { } awaited)
         {
             return false;
         }
 
         retry.Schedule();
-        if (entry.LastOutcome is null)
+        if (isRewound && entry.Vm is null && (entry.CancelRequested || entry.Operation.Campaign is not null))
+        {
+            // Otherwise it would start at the resume, before its agent hears of the cancellation.
+            await results.Record(entry, new(entry.Job.Id, JobOutcome.Cancelled, "Not sent, because the server's data has gone back."));
+        }
+        else if (entry.LastOutcome is null)
         {
             await results.RecordWaiting(entry, awaited);
         }
@@ -70,6 +71,10 @@ internal sealed class JobHolds(
         return true;
     }
 
-    private async Task<OutboxEntry> AddCurrentHolds(OutboxEntry entry) =>
-        RememberedRollbacks.WithHoldsOfNow(entry, await settings.Holds(ExceptionTarget.Of(entry.Operation)));
+    private async Task<string?> FindAwaitedRollbacks(OutboxEntry entry) =>
+        RememberedRollbacks.Installs(entry) ? await gate.FindWaitReason(entry) : null;
+
+    private async Task<OutboxEntry> AddCurrentHolds(OutboxEntry entry) => RememberedRollbacks.Installs(entry)
+        ? RememberedRollbacks.WithHoldsOfNow(entry, await settings.Holds(ExceptionTarget.Of(entry.Operation)))
+        : entry;
 }

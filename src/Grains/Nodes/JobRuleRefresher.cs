@@ -24,7 +24,7 @@ internal sealed class JobRuleRefresher(
         {
             try
             {
-                if (!scripts.NeedsNewerApi(entry.Job) && !await holds.DeferIfRollbacksUnknown(entry))
+                if (!scripts.NeedsNewerApi(entry.Job) && !await holds.DeferIfUnsafe(entry))
                 {
                     await Refresh(entry);
                 }

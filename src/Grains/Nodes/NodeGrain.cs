@@ -7,6 +7,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Dependencies;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Telemetry;
@@ -47,6 +48,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
         IPackageLists lists,
         PatchSettings settings,
         JobProviders providers,
+        DataWatch data,
         IOptions<NodeOptions> options,
         Instruments instruments,
         TimeProvider clock,
@@ -66,7 +68,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
         // Holds
         var badUpdateHolds = new BadUpdateHolds(grains, clock, logger);
         releases = new(ledgers, grains);
-        rollbackGate = new(store, inventory, grains, clock, logger);
+        rollbackGate = new(store, inventory, data, grains, clock, logger);
 
         // Recording results
         var manifests = new ManifestSharing(ledgers, retry, grains, logger);
@@ -80,7 +82,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
 
         // Sending jobs
         var scripts = new ScriptCompatibility(connection, settings);
-        var holds = new JobHolds(store, rollbackGate, results, retry, settings, logger);
+        var holds = new JobHolds(store, rollbackGate, new(data, clock), results, retry, settings, logger);
         var rules = new JobRuleRefresher(store, inventory, scripts, holds, results, retry, settings, options.Value, grains, logger);
         var protection = new JobProtection(key, inventory, ledgers, settings, providers, grains);
         var vmUpdates = new VmUpdateCoordinator(store, inventory, connection, vmSteps, results, retry, grains, clock);
@@ -204,6 +206,9 @@ internal sealed class NodeGrain : Grain, INodeGrain
     public Task<OperationRecord?> DecideRestart(JobId job, Refusal? refusal) => queue.DecideReboot(job, refusal);
 
     public Task<bool> IsAgent(AgentId agent) => Task.FromResult(store.State.Agent == agent);
+
+    public Task<bool> HasLostApproval(AgentId agent, RestoredBackup backup) =>
+        Task.FromResult(backup.HasLostApprovalOf(agent, store.State));
 
     private Task SendDue() => dispatcher.SendDue();
 }

@@ -11,7 +11,7 @@ namespace NannyOrleans.Grains.Nodes;
 
 /// <summary>Makes an update wait until all rollbacks of its machine are known, so that it can't reinstall what one has removed.</summary>
 internal sealed partial class RollbackGate(
-    NodeStore store, InventoryStore inventory, IGrainFactory grains, TimeProvider clock, ILogger logger)
+    NodeStore store, InventoryStore inventory, DataWatch data, IGrainFactory grains, TimeProvider clock, ILogger logger)
 {
     private const string AwaitedReport = "the list of rollbacks from the agent of";
 
@@ -23,8 +23,9 @@ internal sealed partial class RollbackGate(
     // Jobs that the agent still has and the server has lost. They may yet end in a rollback.
     private UnsettledJob[] lostJobs = [];
 
-    // A restore ends all activations, so this never becomes false again.
-    private bool isRestoreOver;
+    // The generation of the data for which all reports have come. A rewind may be found while this activation lives.
+    private long? completeGeneration;
+    private long? skippedGeneration;
 
     private NodeKey Key => store.Key;
 
@@ -35,7 +36,7 @@ internal sealed partial class RollbackGate(
     public async Task RecordReport(RollbackReport report)
     {
         lostJobs = [.. report.Unsettled.Where(job => store.FindJob(job.Job) is null)];
-        if (lostJobs is [] && !isRestoreOver)
+        if (lostJobs is [])
         {
             await grains.LastRestore().Hear(Key.ToString());
         }
@@ -53,7 +54,8 @@ internal sealed partial class RollbackGate(
         }
 
         lostJobs = [];
-        if (hasReceivedReport)
+        var generation = data.Last?.Generation ?? 0;
+        if (hasReceivedReport && skippedGeneration == generation)
         {
             return;
         }
@@ -62,6 +64,7 @@ internal sealed partial class RollbackGate(
         {
             await grains.LastRestore().Hear(Key.ToString());
             hasReceivedReport = true;
+            skippedGeneration = generation;
         }
         catch (Exception failure)
         {
@@ -88,7 +91,7 @@ internal sealed partial class RollbackGate(
 
     private async Task<string?> FindReportsMissingSinceRestore(ClusterId[] related)
     {
-        if (isRestoreOver)
+        if (completeGeneration == (data.Last?.Generation ?? 0))
         {
             return null;
         }
@@ -104,7 +107,8 @@ internal sealed partial class RollbackGate(
         var awaited = restore.Awaited(Key, hosts, clock.GetUtcNow());
         if (awaited is [])
         {
-            isRestoreOver = restore.Backup is null || !Key.Cluster.IsMachine; // The VM around a machine may become known later.
+            // The VM around a machine may become known later.
+            completeGeneration = restore.Backup is null || !Key.Cluster.IsMachine ? restore.Generation() : null;
             return null;
         }
 

@@ -8,8 +8,8 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
@@ -22,6 +22,7 @@ using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Grains.Operations;
 
@@ -345,6 +346,17 @@ public static class OperationStart
             return guarded;
         }
 
-        return PatchEntries.Merge(DownloadRequests.WithDownloadFirst(guarded.Value, target), rules.Holds, rules.Groups.Rules.Holds(groups));
+        entry = guarded.Value;
+        if (entry.Job.Protection is { } order && order.Policy.Saves() && await grains.HoldsServer(target))
+        {
+            var policy = order.Policy with { Rollback = RollbackRule.Never };
+            entry = entry with
+            {
+                Job = entry.Job with { Protection = order with { Policy = policy, HoldsServer = true } },
+                Operation = entry.Operation with { Protection = policy },
+            };
+        }
+
+        return PatchEntries.Merge(DownloadRequests.WithDownloadFirst(entry, target), rules.Holds, rules.Groups.Rules.Holds(groups));
     }
 }

@@ -63,6 +63,10 @@ public interface IScheduleBookGrain : IGrainWithIntegerKey
     /// <summary>Takes its part of a <see cref="SettingsDrop"/>. Idempotent.</summary>
     [Alias("DropSettings")]
     Task DropSettings(SettingsDrop drop);
+
+    /// <summary>Pauses all schedules once after each restore of the server's data.</summary>
+    [Alias("PauseIfRestored")]
+    Task PauseIfRestored();
 }
 
 [GrainType("schedule-book")]
@@ -72,7 +76,9 @@ internal sealed class ScheduleBookGrain(
     private ScheduleBook Book => stored.State;
 
     // No schedule is read, and so none runs, before a restored server has stored its pause.
-    public override async Task OnActivateAsync(CancellationToken cancellationToken)
+    public override Task OnActivateAsync(CancellationToken cancellationToken) => PauseIfRestored();
+
+    public async Task PauseIfRestored()
     {
         if ((await GrainFactory.LastRestore().Get()).NeedsPause())
         {

@@ -50,6 +50,10 @@ public sealed record ProtectionOrder(Protection Policy, string Owner)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? SnapshotAt { get; init; }
 
+    /// <summary>True when automatic rollback is off because a NannyOrleans server or its database runs in the guest.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HoldsServer { get; init; }
+
     /// <summary>The guests that this one depends on, directly or through others; null when none is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Provider>? Providers { get; init; }

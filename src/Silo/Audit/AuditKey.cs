@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Silo.Signing;
 
 namespace NannyOrleans.Silo.Audit;
@@ -63,6 +64,7 @@ internal static class AuditKeySetup
         var key = AuditKey.ReadOrMake(options);
         services.AddSingleton(key);
         services.AddSingleton(new SecretBox(key.Authenticate("stored secrets"u8)));
+        services.AddSingleton(new DataMarks(key.Authenticate("data marks"u8)));
         services.AddInstallationKey(options.PathOf(AuditKey.File));
     }
 }

@@ -81,8 +81,9 @@ internal sealed record BackupContents(
         var madeOn = contents.Store.Replace(Newer, string.Empty, StringComparison.Ordinal);
         if (madeOn != store)
         {
+            var way = madeOn is Sqlite ? " Restore it without that setting, then run: nanny-api move-to-postgres" : null;
             throw new CannotStartException(
-                $"{directory} is a backup of a server on {madeOn}, but this server is on {store} (see Silo:Postgres).");
+                $"{directory} is a backup of a server on {madeOn}, but this server is on {store} (see Silo:Postgres).{way}");
         }
 
         foreach (var file in Expected(store).Union(contents.SmallFiles()))

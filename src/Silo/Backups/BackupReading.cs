@@ -8,31 +8,55 @@ namespace NannyOrleans.Silo.Backups;
 internal static class BackupReading
 {
     /// <summary>Puts it there.</summary>
+    /// <param name="options">The server's settings.</param>
+    /// <param name="directory">The backup.</param>
+    /// <param name="replaces">Whether files that are in the way are moved aside, once the backup has been checked.</param>
     /// <returns>What was done, for a person.</returns>
     /// <exception cref="CannotStartException">It is no whole backup, or there is something already.</exception>
-    public static async Task<string> Restore(SiloOptions options, string directory)
+    public static async Task<string> Restore(SiloOptions options, string directory, bool replaces = false)
     {
         var contents = BackupContents.Read(directory, BackupContents.StoreOf(options));
         options.MakeDataDirectory();
         var restored = new RestoredBackup(contents.MadeAt, TimeProvider.System.GetUtcNow());
         var keys = contents.SmallFiles();
+        var aside = replaces ? options.PathOf($"replaced-{restored.RestoredAt:yyyy-MM-ddTHHmmss}Z") : null;
         var where = options.OnPostgres
-            ? await IntoPostgres(options, directory, keys, restored)
-            : IntoSqlite(options, directory, keys, restored);
-        return $"The backup of {contents.MadeAt:u} is in {where}. Start the servers now. All schedules are paused. "
+            ? await IntoPostgres(options, directory, keys, restored, aside)
+            : IntoSqlite(options, directory, keys, restored, aside);
+        var earlier = Directory.Exists(aside) ? $" The previous data is in {aside}." : null;
+        return $"The backup of {contents.MadeAt:u} is in {where}.{earlier} Start the servers now. All schedules are paused. "
             + "When the hosts have connected, check the held packages and settings. Then run: nannyctl schedule resume";
     }
 
-    private static string IntoSqlite(SiloOptions options, string directory, IReadOnlyList<string> keys, RestoredBackup restored)
+    private static void MoveAside(SiloOptions options, IEnumerable<string> files, string aside)
+    {
+        foreach (var file in files.SelectMany(file => (string[])[file, $"{file}-wal", $"{file}-shm"]))
+        {
+            if (File.Exists(options.PathOf(file)))
+            {
+                Directory.CreateDirectory(aside, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+                File.Move(options.PathOf(file), Path.Combine(aside, file));
+            }
+        }
+    }
+
+    private static string IntoSqlite(
+        SiloOptions options, string directory, IReadOnlyList<string> keys, RestoredBackup restored, string? aside)
     {
         using var only = new DataDirectoryLock(options, restoring: true);
         var begun = options.PathOf(DataDirectoryLock.Restoring);
         string[] files = [.. keys, .. BackupContents.Databases];
+        if (aside is not null)
+        {
+            BackupFiles.Write(begun, []); // first, so that no server starts on half of the files
+            MoveAside(options, files.Union(BackupContents.Optional), aside);
+        }
+
         if (!File.Exists(begun)) // or what is there comes from a restore that was cut off, and is written once more
         {
             if (files.Except([HttpsFiles.PlainPortClosed]).FirstOrDefault(file => File.Exists(options.PathOf(file))) is { } there)
             {
-                throw new CannotStartException($"{options.PathOf(there)} is there already. Stop the server and move its data away first.");
+                throw new CannotStartException($"{options.PathOf(there)} is there already. To move the data aside, add --replace.");
             }
 
             BackupFiles.Write(begun, []);
@@ -51,8 +75,14 @@ internal static class BackupReading
     }
 
     private static async Task<string> IntoPostgres(
-        SiloOptions options, string directory, IReadOnlyList<string> keys, RestoredBackup restored)
+        SiloOptions options, string directory, IReadOnlyList<string> keys, RestoredBackup restored, string? aside)
     {
+        await PostgresDump.CheckEmpty(options);
+        if (aside is not null)
+        {
+            MoveAside(options, keys, aside);
+        }
+
         foreach (var key in keys)
         {
             var (saved, path) = (Path.Combine(directory, key), options.PathOf(key));
@@ -63,7 +93,7 @@ internal static class BackupReading
 
             if (!File.ReadAllBytes(path).AsSpan().SequenceEqual(File.ReadAllBytes(saved)))
             {
-                throw new CannotStartException($"{path} is another key than the backup's. Stop the servers and move their keys away first.");
+                throw new CannotStartException($"{path} is another key than the backup's. To move the keys aside, add --replace.");
             }
         }
 

@@ -7,6 +7,7 @@ public static class BackupVerbs
 {
     private const string Backup = "backup";
     private const string Restore = "restore";
+    private const string Replace = "--replace";
     private const string Mark = "last-backup";
 
     /// <summary>When the last backup was made or restored on this machine, else when the installation's first file was written.</summary>
@@ -21,31 +22,22 @@ public static class BackupVerbs
     /// <returns>The process's exit code: 0 when it is done, 1 when it can't be, 2 for wrong arguments.</returns>
     public static async Task<int> Run(string[] args)
     {
-        if (args is not [var verb, { Length: > 0 } directory])
+        var replaces = args is [Restore, ..] && args.Contains(Replace);
+        if (args.Where(argument => !replaces || argument is not Replace).ToArray() is not [var verb, { Length: > 0 } named])
         {
-            await Console.Error.WriteLineAsync($"usage: {AppDomain.CurrentDomain.FriendlyName} {args[0]} DIRECTORY");
+            var option = args[0] is Restore ? $" [{Replace}]" : null;
+            await Console.Error.WriteLineAsync($"usage: {AppDomain.CurrentDomain.FriendlyName} {args[0]} DIRECTORY{option}");
             return 2;
         }
 
-        try
+        return await ServerProcess.RunCommand(async () =>
         {
             var options = ServerSettings.ForCommand();
-            directory = Path.GetFullPath(directory);
-            var done = verb is Backup ? await BackupWriting.Write(options, directory) : await BackupReading.Restore(options, directory);
-            await Console.Out.WriteLineAsync(done);
+            var directory = Path.GetFullPath(named);
+            var work = verb is Backup ? BackupWriting.Write(options, directory) : BackupReading.Restore(options, directory, replaces);
+            await Console.Out.WriteLineAsync(await work);
             NoteBackup(options);
-            return 0;
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            await Console.Error.WriteLineAsync($"{AppDomain.CurrentDomain.FriendlyName}: {failure.Message}");
-            return 1;
-        }
-        catch (Exception failure) when (ServerProcess.Reason(failure) is { } reason)
-        {
-            await Console.Error.WriteLineAsync($"{AppDomain.CurrentDomain.FriendlyName}: {reason}");
-            return 1;
-        }
+        });
     }
 
     private static void NoteBackup(SiloOptions options)

@@ -15,9 +15,26 @@ internal static class PostgresDump
         await using var file = BackupFiles.Create(path);
 
         // Not which silos run: after a restore none of those does, and the new ones would try to reach them.
-        await Run(options, "pg_dump", dump => BackupRoom.Copy(options, dump, file), "--format=custom", "--no-owner", "--no-privileges",
+        var source = await FindPrimary(options);
+        await Run(source, "pg_dump", dump => BackupRoom.Copy(options, dump, file), "--format=custom", "--no-owner", "--no-privileges",
             "--exclude-table-data=orleansmembership*", $"--exclude-table={RestoreMarkTable.Name}");
         file.Flush(flushToDisk: true);
+    }
+
+    /// <exception cref="CannotStartException">The database has tables.</exception>
+    public static async Task CheckEmpty(SiloOptions options)
+    {
+        await using var database = PostgresDatabase.Open(options);
+        await using var connection = await database.OpenConnectionAsync();
+        await using var command = new NpgsqlCommand(
+            "SELECT count(*) FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema') "
+            + $"AND tablename <> '{RestoreMarkTable.Name}'",
+            connection);
+        if (await command.ExecuteScalarAsync() is not 0L)
+        {
+            throw new CannotStartException(
+                $"There are tables in the database {connection.Database} already. Stop the servers and make a new database.");
+        }
     }
 
     /// <summary>Reads a dump into the database, which has to be there and empty: all of it or nothing.</summary>
@@ -25,23 +42,32 @@ internal static class PostgresDump
     public static async Task<string> Restore(SiloOptions options, string path, RestoredBackup restored)
     {
         await using var database = PostgresDatabase.Open(options);
-        await using var command = database.CreateCommand(
-            "SELECT count(*) FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema') "
-            + $"AND tablename <> '{RestoreMarkTable.Name}'");
-        var name = $"the database {new NpgsqlConnectionStringBuilder(options.Postgres).Database}";
-        if (await command.ExecuteScalarAsync() is not 0L)
-        {
-            throw new CannotStartException($"There are tables in {name} already. Stop the servers and make a new database.");
-        }
+        var target = await FindPrimary(options);
 
         // The mark first: there must be no moment in which the data is there without it.
         await new RestoreMarkTable(database).Write(restored);
-        await Run(options, "pg_restore", output => output.CopyToAsync(Stream.Null), "--single-transaction", "--exit-on-error",
-            "--no-owner", "--no-privileges", $"--dbname={new NpgsqlConnectionStringBuilder(options.Postgres).Database}", path);
-        return name;
+        await Run(target, "pg_restore", output => output.CopyToAsync(Stream.Null), "--single-transaction", "--exit-on-error",
+            "--no-owner", "--no-privileges", $"--dbname={target.Database}", path);
+        return $"the database {target.Database}";
     }
 
-    private static async Task Run(SiloOptions options, string program, Func<Stream, Task> readOutput, params string[] arguments)
+    // The server's own driver chooses among several hosts and fills in the defaults, so these programs need not know its syntax.
+    private static async Task<NpgsqlConnectionStringBuilder> FindPrimary(SiloOptions options)
+    {
+        await using var database = PostgresDatabase.Open(options);
+        await using var connection = await database.OpenConnectionAsync();
+        await using var user = new NpgsqlCommand("SELECT session_user::text", connection);
+        return new(options.Postgres)
+        {
+            Host = connection.Host,
+            Port = connection.Port,
+            Database = connection.Database,
+            Username = connection.UserName ?? (string?)await user.ExecuteScalarAsync(),
+        };
+    }
+
+    private static async Task Run(
+        NpgsqlConnectionStringBuilder database, string program, Func<Stream, Task> readOutput, params string[] arguments)
     {
         var start = new ProcessStartInfo(program, arguments)
         {
@@ -49,7 +75,7 @@ internal static class PostgresDump
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
         };
-        foreach (var (name, value) in Settings(new(options.Postgres)))
+        foreach (var (name, value) in Settings(database))
         {
             start.Environment[name] = value;
         }
@@ -107,6 +133,7 @@ internal static class PostgresDump
             ("PGDATABASE", said.Database),
             ("PGUSER", said.Username),
             ("PGPASSWORD", said.Password),
+            ("PGOPTIONS", said.Options),
             ("PGPASSFILE", said.Passfile),
             ("PGSSLROOTCERT", said.RootCertificate),
             ("PGSSLCERT", said.SslCertificate),

@@ -53,6 +53,8 @@ public static class HealthSetup
         routes.MapGet("/healthz", () => TypedResults.Text("ok\n")).AllowAnonymous().WithTags("Health").WithName("IsAlive")
             .WithSummary("Whether this process answers.")
             .Produces<string>(contentType: "text/plain");
+        routes.MapMethods("/healthz", [HttpMethods.Head], () => TypedResults.Ok()).AllowAnonymous().ExcludeFromDescription();
+        routes.MapMethods("/readyz", [HttpMethods.Head], Ready).AllowAnonymous().ExcludeFromDescription();
         routes.MapGet("/readyz", Ready).AllowAnonymous().WithTags("Health").WithName("IsReady")
             .WithSummary("Whether this process can do its work: the other servers and the databases answer, and it is not stopping.")
             .Produces<string>(contentType: "text/plain").ProducesProblem(StatusCodes.Status503ServiceUnavailable);

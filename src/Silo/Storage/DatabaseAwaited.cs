@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Net.Sockets;
 using Npgsql;
 
@@ -41,7 +40,7 @@ internal sealed partial class DatabaseAwaited(NpgsqlDataSource database, ILogger
             await using var ask = new NpgsqlCommand("SHOW transaction_read_only", connection);
             return await ask.ExecuteScalarAsync(cancellationToken) is "on" ? "It is read-only." : null; // a standby that takes over, for instance
         }
-        catch (Exception away) when (away is DbException { IsTransient: true } or SocketException)
+        catch (Exception away) when (away is SocketException || PostgresDatabase.IsAway(away))
         {
             return away.Message;
         }

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using NannyOrleans.Silo.FeatureLevels;
 using Npgsql;
 
@@ -26,6 +27,12 @@ public static class PostgresDatabase
 
             // While the driver asks for Kerberos' encryption no time limit holds: a database that is silent would block whoever connects for ever.
             Unless(said, "GSS Encryption Mode", "Disable");
+
+            // The driver would otherwise settle for a read-only replica.
+            if (said.Host?.Contains(',') is true)
+            {
+                Unless(said, "Target Session Attributes", "primary");
+            }
 
             // Few statements, over and over: parsed and planned once for each connection.
             Unless(said, "Max Auto Prepare", 100);
@@ -69,6 +76,11 @@ public static class PostgresDatabase
             await turn.ExecuteNonQueryAsync(CancellationToken.None);
         }
     }
+
+    /// <summary>True for a failure that waiting may fix. The driver does not call "No suitable host was found" transient.</summary>
+    public static bool IsAway(Exception failure) => failure is DbException { IsTransient: true }
+        || (failure is NpgsqlException { InnerException: null } && failure.Message.StartsWith("No suitable", StringComparison.Ordinal))
+        || (failure is NpgsqlException { InnerException: AggregateException all } && all.InnerExceptions.Any(IsAway));
 
     private const long TurnKey = 0x6e616e6e79; // "nanny"
 

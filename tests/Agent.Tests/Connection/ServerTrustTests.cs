@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using NannyOrleans.Agent.Commands;
@@ -59,6 +60,47 @@ public sealed class ServerTrustTests : IDisposable
     }
 
     [Fact]
+    public async Task The_pinned_authority_identifies_the_server_at_a_new_address()
+    {
+        await using var before = await ControlPlane.Start(certificate: Issued("127.0.0.1", days: 30));
+        await using var moved = await ControlPlane.Start(certificate: Issued("127.0.0.1", days: 30));
+        RunningAgent.Register(host, before);
+        await Command("set", "api_url", moved.Url.AbsoluteUri);
+        Assert.Contains("This host is registered with", await Command("run"), StringComparison.Ordinal);
+
+        host.Write("etc/nannyagent/authority.pem", authority.ExportCertificatePem());
+        await using var agent = RunningAgent.On(host);
+
+        await moved.NextInventory();
+    }
+
+    [Fact]
+    public void At_a_new_address_a_certificate_that_only_the_system_trusts_is_refused()
+    {
+        using var other = Authority();
+        using var shown = Issued("127.0.0.1", days: 30);
+        host.Write("etc/nannyagent/authority.pem", other.ExportCertificatePem());
+
+        Assert.True(new ServerTrust(host.Host).Check(this, shown, null, SslPolicyErrors.None));
+        Assert.Throws<UntrustedServerException>(
+            () => new ServerTrust(host.Host) { IsPinnedOnly = true }.Check(this, shown, null, SslPolicyErrors.None));
+    }
+
+    [Fact]
+    public async Task The_doctor_reports_the_running_agent_and_names_a_proxy_that_blocks_WebSockets()
+    {
+        await using var server = await ControlPlane.Start();
+        server.OutOfOrder = path => path.StartsWith(AgentHub.Path, StringComparison.Ordinal) ? (400, null) : null;
+        RunningAgent.Register(host, server);
+        await using var agent = RunningAgent.On(host);
+        Assert.Matches("problem +connection: .*must pass WebSockets", await Command("doctor"));
+
+        await Command("set", "watch_only", "true");
+        Assert.Contains("is not in effect", await Command("doctor"), StringComparison.Ordinal);
+        Assert.Contains("watch only: not yet", await Command("status"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Log_and_doctor_name_a_closed_plain_port()
     {
         await using var server = await ControlPlane.Start();
@@ -92,6 +134,13 @@ public sealed class ServerTrustTests : IDisposable
         var request = new CertificateRequest("CN=authority", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         return request.CreateSelfSigned(Now.AddYears(-1), Now.AddYears(1));
+    }
+
+    private async Task<string> Command(params string[] words)
+    {
+        using var output = new StringWriter(CultureInfo.InvariantCulture);
+        await AgentCommands.Run(["--root", host.Directory, .. words], host.SearchPath, output, output, default).Within(words[0]);
+        return output.ToString();
     }
 
     private X509Certificate2 Issued(string address, int days)

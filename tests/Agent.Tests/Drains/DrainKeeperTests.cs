@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using NannyOrleans.Agent.Session;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -44,6 +46,25 @@ public sealed class DrainKeeperTests : IDisposable
         await host.SweepAfter(Deadline);
 
         Assert.Equal((string.Empty, 0), (host.Calls, host.Files.CephCalls("unset").Length));
+    }
+
+    [Theory]
+    [InlineData(Deadline, "disable node-maintenance; startall 102")]
+    [InlineData(null, "")]
+    public async Task A_drain_is_undone_at_once_when_the_servers_data_has_gone_back_unless_it_is_for_manual_work(int? after, string calls)
+    {
+        await Drain(after);
+        using var keeper = host.CreateKeeper();
+        var marks = new DataMarkFile(host.Files.Host, keeper.Abandon, NullLogger.Instance);
+        marks.Keep(new("1.a", RewoundAt: null));
+        await host.SweepAfter(1);
+        Assert.Empty(host.Calls);
+
+        marks.Keep(new("2.b", DateTimeOffset.UnixEpoch));
+        await host.SweepAfter(1);
+
+        Assert.Equal(calls, host.Calls);
+        Assert.Equal("2.b", new DataMarkFile(host.Files.Host, keeper.Abandon, NullLogger.Instance).Header);
     }
 
     [Fact]

@@ -74,29 +74,27 @@ public sealed class RefreshTokenTests(SharedServer shared)
         (await shared.Anonymous.Refresh(Registration.ClientId, host.RefreshToken)).Is(200);
     }
 
-    // Each new one is a row for a year, and a thousand agents renew theirs each hour.
     [Fact]
-    public async Task An_agent_keeps_its_own_for_half_of_its_life()
+    public async Task An_agents_outlives_its_row_and_ends_when_the_agent_is_revoked()
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         var renewed = (await shared.Anonymous.Refresh(Registration.ClientId, host.RefreshToken)).Is(200);
         Assert.Equal(host.RefreshToken, renewed.Text("refresh_token"));
         Assert.NotEqual(host.AccessToken, renewed.Text("access_token"));
 
-        await MakeOlder(host, days: 200);
-        var next = (await shared.Anonymous.Refresh(Registration.ClientId, host.RefreshToken)).Is(200).Text("refresh_token");
-        Assert.NotEqual(host.RefreshToken, next);
-        (await shared.Anonymous.Refresh(Registration.ClientId, host.RefreshToken)).Is(200); // the answer may have been lost
-        Assert.Equal(next, (await shared.Anonymous.Refresh(Registration.ClientId, next)).Is(200).Text("refresh_token"));
+        await DeleteRow(host); // as an older backup or a wrong clock does
+        (await shared.Anonymous.Refresh(Registration.ClientId, host.RefreshToken)).Is(200);
+
+        (await shared.Admin.PostJson($"/api/agents/{host.Id}/revoke", new { })).Is(204);
+        (await shared.Anonymous.Refresh(Registration.ClientId, host.RefreshToken)).IsOAuthError("invalid_grant");
     }
 
-    private async Task MakeOlder(HostPeer host, int days)
+    private async Task DeleteRow(HostPeer host)
     {
         await using var accounts = new SqliteConnection($"Data Source={shared.Accounts};Pooling=False");
         await accounts.OpenAsync();
         await using var older = accounts.CreateCommand();
-        older.CommandText = "UPDATE OpenIddictTokens SET CreationDate = datetime(CreationDate, $days), ExpirationDate = datetime(ExpirationDate, $days) WHERE Subject = $agent AND Type LIKE '%refresh_token'";
-        older.Parameters.AddWithValue("$days", $"-{days} days");
+        older.CommandText = "DELETE FROM OpenIddictTokens WHERE Subject = $agent AND Type LIKE '%refresh_token'";
         older.Parameters.AddWithValue("$agent", host.Id.Value);
         Assert.Equal(1, await older.ExecuteNonQueryAsync());
     }

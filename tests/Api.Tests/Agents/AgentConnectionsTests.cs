@@ -9,6 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using NannyOrleans.Api.Agents;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Recurring;
 using NannyOrleans.Grains.Telemetry;
@@ -71,7 +72,8 @@ public sealed class AgentConnectionsTests
     }
 
     private static AgentConnections Connections(Grains grains, SiloDepartures departures, IServiceProvider services) => new(
-        (IGrainFactory)(object)grains, null!, departures, new Instruments(services.GetRequiredService<IMeterFactory>()),
+        (IGrainFactory)(object)grains, null!, departures, new DataWatch(DispatchProxy.Create<IGrainFactory, Grains>()),
+        new Instruments(services.GetRequiredService<IMeterFactory>()),
         new Passes(TimeProvider.System, NullLogger<Passes>.Instance), NullLogger<AgentConnections>.Instance);
 
     /// <summary>Grains that say what they are asked, and agree.</summary>
@@ -88,6 +90,7 @@ public sealed class AgentConnectionsTests
                 nameof(IGrainFactory.CreateObjectReference) => args![0],
                 nameof(INodeGrain.Attach) => Task.FromResult<Outcome<SessionTicket>>(new SessionTicket(1)),
                 nameof(INodeGrain.Renew) => Task.FromResult(true),
+                "HasReached" => Task.FromResult(false),
                 "RecordContact" => Task.CompletedTask,
                 _ => null,
             };

@@ -17,6 +17,10 @@ public sealed class TlsFilesTests : IDisposable
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var certificate = new CertificateRequest("CN=x", key, HashAlgorithmName.SHA256).CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UtcNow.AddDays(90));
         Write("certificate.pem", certificate.ExportCertificatePem());
+        using var issuer = new CertificateRequest("CN=issuer", other, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(certificate.NotBefore, certificate.NotAfter);
+        Write("reversed.pem", $"{issuer.ExportCertificatePem()}\n{certificate.ExportCertificatePem()}");
+        File.WriteAllBytes(files.PathOf("certificate.der"), certificate.RawData);
         Write("key.pem", key.ExportPkcs8PrivateKeyPem());
         Write("other.pem", other.ExportPkcs8PrivateKeyPem());
         Write("encrypted.pem", key.ExportEncryptedPkcs8PrivateKeyPem("x", new(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1)));
@@ -33,14 +37,16 @@ public sealed class TlsFilesTests : IDisposable
     [InlineData("certificate.pem", null, "NANNY_Tls__KeyFile is missing")]
     [InlineData("no-such-file", "key.pem", "no-such-file")]
     [InlineData("certificate.pem", "no-such-file", "no-such-file")]
-    [InlineData("certificate.pem", "certificate.pem", "no certificate with its private key")]
-    [InlineData("key.pem", "key.pem", "no certificate with its private key")]
-    [InlineData("certificate.pem", "other.pem", "no certificate with its private key")] // not its own
-    [InlineData("certificate.pem", "encrypted.pem", "no certificate with its private key")]
+    [InlineData("certificate.pem", "certificate.pem", "holds no private key")]
+    [InlineData("key.pem", "certificate.pem", "swapped")]
+    [InlineData("certificate.pem", "other.pem", "does not belong to any certificate")]
+    [InlineData("certificate.pem", "encrypted.pem", "has a password")]
+    [InlineData("certificate.der", "key.pem", "Convert a DER file")]
+    [InlineData("reversed.pem", "key.pem", null)]
     [InlineData("certificate.pem", "open.pem", "everybody on this machine may read")]
     public void Files_that_can_not_be_used_are_named(string? certificate, string? key, string? said)
     {
-        var failure = Record.Exception(() => Read(certificate, key));
+        var failure = Record.Exception(() => Read(certificate, key)?.RequireUsable());
         Assert.True(failure is null == said is null, failure?.Message);
         Assert.Contains(said ?? "", failure is null ? "" : Assert.IsType<CannotStartException>(failure).Message, StringComparison.Ordinal);
     }

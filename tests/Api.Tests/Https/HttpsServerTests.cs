@@ -1,3 +1,4 @@
+using NannyOrleans.Api.Hosting;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Silo.Signing;
 
@@ -49,6 +50,32 @@ public sealed class HttpsServerTests : IDisposable
         await Nannyctl_asks_and_remembers(admin, fingerprint);
         await Closing_names_an_agent_that_is_away(server, admin);
     }
+
+    [Fact]
+    public async Task An_unusable_certificate_raises_an_alert_and_the_own_one_is_used_until_it_is_fixed()
+    {
+        var theirs = TheirFiles.Write(files, "nanny.example.com");
+        File.WriteAllText(files.PathOf("authority.pem"), OwnAuthority.Open(data.PathOf(HttpsFiles.Authority)).Pem);
+        File.Move(files.PathOf("theirs.key"), files.PathOf("elsewhere.key"));
+        await using var server = await Start([.. theirs, ("NANNY_Silo__AlertSeconds", "1")]);
+        var admin = await new Caller(server.Url).SignIn("admin", Password);
+
+        await Succeed($"{Trusting} --head {Secure}/healthz");
+        await Waiting.Until(
+            () => admin.Get("/api/alerts"), alerts => alerts.Body.Contains("theirs.key can", StringComparison.Ordinal), "the alert");
+
+        File.Move(files.PathOf("elsewhere.key"), files.PathOf("theirs.key"));
+        var byTheirs = $"curl -fsS --cacert {files.PathOf("root.pem")} --noproxy '*' --resolve nanny.example.com:{port}:127.0.0.1";
+        await Waiting.Until(() => Run($"{byTheirs} https://nanny.example.com:{port}/healthz"), ran => ran.Code is 0, "their certificate");
+    }
+
+    [Fact]
+    public void Only_addresses_with_a_lifetime_count_as_autoconfigured() => Assert.Equal(
+        ["2001:db8::2"],
+        OwnNames.AutoconfiguredIn("""
+            20010db8000000000000000000000001 02 40 00 80     eth0
+            20010db8000000000000000000000002 02 40 00 01     eth0
+            """));
 
     [Fact]
     [Long]

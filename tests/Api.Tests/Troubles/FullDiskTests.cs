@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
+using System.Text;
 using NannyOrleans.Api.Tests.Support;
+using NannyOrleans.Chaos.Tests;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Tests.Troubles;
@@ -15,9 +17,12 @@ public sealed class FullDiskTests
         await using var disk = await SmallDisk.Make();
         var data = $"{disk.Path}/data";
         string running;
-        await using (var server = await ServerProcess.Start(data, SharedServer.Password))
+        using var webhook = new Webhook(Port.Free()) { IsReliable = true };
+        await using (var server = await ServerProcess.Start(data, SharedServer.Password, more: ("NANNY_Silo__AlertSeconds", "1")))
         {
             var admin = await new Caller(server.Url).SignIn("admin", SharedServer.Password);
+            await Put(admin, "/api/notifications/targets/hook", $$"""{"kind":"webhook","url":"{{webhook.Url}}"}""");
+            await Put(admin, "/api/notifications/rules/errors", """{"severity":"error"}""");
             await using var host = await HostPeer.Register(admin, Some.Cluster());
             var web = Some.Container();
             await host.ConnectWith(server.Url, web);
@@ -30,6 +35,8 @@ public sealed class FullDiskTests
             (await admin.Get("/api/topology")).Is(200);
             await Waiting.Until(() => admin.Get("/readyz"), answer => answer.Body is "ready, but: The database refused a write within the last minute: its disk is full.\n", "its word on readiness");
             await server.Program.Line("refused a write within the last minute: its disk is full");
+            await Waiting.Until(() => Task.FromResult(webhook.Delivered), alerts => alerts is not [], "the notification");
+            Assert.Contains("is full", await SignInUntilRefused(server.Url), StringComparison.Ordinal);
 
             // An agent tells a result until the server has it.
             var told = Waiting.Until(() => Tried(() => host.Report(Some.Success(job))), done => done, "the result to be taken");
@@ -38,6 +45,7 @@ public sealed class FullDiskTests
             await Waiting.Until(() => admin.Get($"/api/patches/{running}"), operation => operation.Text("status") is "succeeded", "the operation to end");
             await Waiting.Until(() => Add(admin), answer => answer is "201", "a write with room again");
             Assert.True(host.HasNoJob());
+            Assert.Equal("server-disk-full", $"{Assert.Single(webhook.Delivered)["kind"]}");
             await server.Kill();
         }
 
@@ -63,6 +71,22 @@ public sealed class FullDiskTests
         {
             return "503";
         }
+    }
+
+    private static async Task Put(Caller admin, string path, string body) =>
+        Assert.InRange((await admin.Send("PUT", path, Encoding.UTF8.GetBytes(body))).Status, 200, 201);
+
+    // The first ones may still fit into pages that the files have.
+    private static async Task<string> SignInUntilRefused(Uri server)
+    {
+        using var client = new HttpClient { BaseAddress = server };
+        using var form = new FormUrlEncodedContent(
+        [
+            new("grant_type", "password"), new("client_id", "nanny-cli"), new("username", "admin"), new("password", SharedServer.Password),
+        ]);
+        using var refusal = await Waiting.Until(
+            () => client.PostAsync("/connect/token", form), answer => !answer.IsSuccessStatusCode, "a sign-in to be refused");
+        return await refusal.Content.ReadAsStringAsync();
     }
 
     private static async Task<bool> Tried(Func<Task> work)

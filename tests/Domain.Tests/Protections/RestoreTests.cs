@@ -24,6 +24,50 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public void A_rewind_holds_work_until_a_resume_and_marks_from_before_it_are_no_news()
+    {
+        var rewound = new RestoreState().Rewind(generationOfMark: 0, Some.Noon);
+        var resumed = rewound.Paused().Resumed();
+
+        Assert.Equal((true, true, false), (rewound.HoldsWork(), rewound.NeedsPause(), resumed.HoldsWork()));
+        Assert.Same(resumed, resumed.Rewind(generationOfMark: 0, Some.Noon.AddDays(1)));
+        Assert.False(Restored.HoldsWork());
+    }
+
+    [Fact]
+    public void A_second_rewind_counts_even_if_the_clock_has_gone_back_too()
+    {
+        var first = new RestoreState().Rewind(0, Some.Noon).Resumed();
+
+        var second = first.Rewind(first.Generation(), Some.Noon.AddDays(-7));
+
+        Assert.True(second.HoldsWork() && second.Generation() > first.Generation());
+    }
+
+    [Theory] // hours from the restore; the backup is a day older
+    [InlineData(-5, null, 0, true)]
+    [InlineData(-5, -48, 3, true)] // reinstalled after the backup
+    [InlineData(-48, null, 0, false)] // the backup would know it
+    [InlineData(-5, null, 4, false)] // revoked
+    [InlineData(-5, 1, 1, false)] // replaced after the restore
+    [InlineData(-5, -4, 1, false)] // its successor was readmitted
+    [InlineData(1, -48, 1, false)]
+    public void Only_an_agent_whose_approval_the_restore_has_lost_is_readmitted(int approved, int? known, int epoch, bool isReadmitted)
+    {
+        var node = new NodeState { Agent = known is { } hours ? Approved(hours) : null, Epoch = epoch };
+
+        Assert.Equal(isReadmitted, Restored.Backup!.HasLostApprovalOf(Approved(approved), node));
+
+        // A ULID begins with its milliseconds in base 32.
+        static AgentId Approved(int hours)
+        {
+            var time = Some.Noon.AddHours(hours).ToUnixTimeMilliseconds();
+            var digits = Enumerable.Range(0, 10).Select(at => "0123456789ABCDEFGHJKMNPQRSTVWXYZ"[(int)(time >> (45 - (5 * at))) & 31]);
+            return AgentId.Parse(string.Concat(digits).PadRight(26, '0'));
+        }
+    }
+
+    [Fact]
     public void A_backup_of_a_restored_server_pauses_again_and_the_same_mark_does_not()
     {
         var over = Restored.Paused().Hear(Own).Resumed();

@@ -102,6 +102,38 @@ public sealed class FirstSundayTests : IDisposable
         await The_line_run_again_changes_nothing(line);
     }
 
+    [Long]
+    [Fact]
+    public async Task One_line_rebuilds_a_lost_server_at_its_old_address_and_at_a_new_one()
+    {
+        Releases.Need();
+        var key = await BuildRepository();
+        await DebianBase.Path("template");
+        await DebianBase.Path("docker");
+        await using var booted = machine = await SystemdMachine.BootAlone([(directory.PathOf("repo"), "/opt/repo"), .. InnerLab.Shared]);
+        await MakeHost();
+        var line = $"curl -fsSL {Repository}/setup.sh | bash -s -- --key {key} --repository {Repository} --yes";
+        password = Regex.Match(await Run($"{line} --ip {Address}/16"), @"Password: +(\S+)").Groups[1].Value;
+        var agent = Regex.Match(await machine.Succeed("nannyagent status"), "as agent [0-9A-Z]+").Value;
+        await machine.Succeed($"""
+            pct exec {ItsOwn} -- nanny-api backup nightly </dev/null &&
+                pct exec {ItsOwn} -- tar -C /var/backups/nannyorleans -c nightly | tar -C /root -x --no-same-owner
+            """);
+
+        foreach (var (address, option) in new[] { (Address, ""), ("10.99.0.77", "--ip 10.99.0.77/16") })
+        {
+            await machine.Succeed($"pct stop {ItsOwn} && pct destroy {ItsOwn}");
+            var said = await Run($"{line} --restore /root/nightly {option}");
+            Note(said);
+            Assert.Contains(option is "" ? "reconnect by themselves" : "Already registered", said, StringComparison.Ordinal);
+            await Waiting.Until(
+                () => machine.Succeed("sleep 2; nannyagent status"),
+                status => Regex.IsMatch(status, $"(?s){agent} at https://{address}:8443.*server: +connected"),
+                "the same agent to connect",
+                TimeSpan.FromMinutes(4));
+        }
+    }
+
     private async Task<string> BuildRepository()
     {
         string[] options =

@@ -35,7 +35,7 @@ public sealed class SettingsCoverageTests
     [
         "AgentUpgrades", "BatchState", "CampaignState", "CustomScriptsState", "Delivery", "FleetState", "GroupLine", "GuestState",
         "HeldOperations", "NodeInventory", "NodeState", "ScheduleState", "ScriptContentState", "UnfinishedBatchesState",
-        "ForgeBook", "KnownManifests", "KnownRollbacks", "RestoreState",
+        "ForgeBook", "KnownManifests", "KnownRollbacks", "RestoreState", "ServerMembers",
     ];
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using NannyOrleans.Silo.Backups;
 using NannyOrleans.Silo.Signing;
 using NannyOrleans.Tests.Postgres;
+using Npgsql;
 
 namespace NannyOrleans.Silo.Tests.Backups;
 
@@ -52,6 +53,46 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
 
         await using var restored = Start(Fresh, after, password: null);
         await SignIn(await Url(restored));
+    }
+
+    [Fact]
+    public async Task A_server_moves_to_PostgreSQL_only_by_its_command_which_can_be_repeated_until_the_copy_is_used()
+    {
+        var database = new NpgsqlConnectionStringBuilder(await postgres.NewDatabase());
+        database.Host = $"127.0.0.1:{Port.Free()},127.0.0.1:{database.Port}"; // the first one is down
+        var connection = database.ConnectionString;
+        await using (var onSqlite = Start(data, "", Password))
+        {
+            await SignIn(await Url(onSqlite));
+            Assert.Contains("another server uses it", await Run(1, data, connection, "move-to-postgres"), StringComparison.Ordinal);
+        }
+
+        Assert.Contains("run: nanny-api move-to-postgres", await Run(1, data, connection), StringComparison.Ordinal);
+        await Run(0, data, connection, "move-to-postgres");
+        Assert.Matches("audit_log: [1-9][0-9]* rows", await Run(0, data, connection, "move-to-postgres"));
+        await using (var moved = Start(data, connection, password: null))
+        {
+            await SignIn(await Url(moved));
+        }
+
+        Assert.Contains("The audit log is whole", await Run(0, data, connection, "audit", "verify"), StringComparison.Ordinal);
+        Assert.Contains("has the data of a server", await Run(1, data, connection, "move-to-postgres"), StringComparison.Ordinal);
+        await Ends(0, "Saved to", "backup", data, connection);
+    }
+
+    [Fact]
+    public async Task With_replace_the_previous_data_is_moved_aside_but_only_for_a_whole_backup()
+    {
+        Save();
+        data.Tell("grains.db", "UPDATE seen SET what = 'later'");
+        await Assert.ThrowsAsync<CannotStartException>(() => BackupReading.Restore(data.Options, other.Path, replaces: true));
+        Assert.Empty(Directory.GetDirectories(data.Path));
+
+        await BackupReading.Restore(data.Options, Saved, replaces: true);
+
+        var aside = Path.GetFileName(Assert.Single(Directory.GetDirectories(data.Path)));
+        Assert.Equal("here", data.Ask<string>("grains.db", "SELECT what FROM seen"));
+        Assert.Equal("later", data.Ask<string>($"{aside}/grains.db", "SELECT what FROM seen"));
     }
 
     [Fact]
@@ -217,6 +258,15 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         await using var program = new RunningProgram([BuiltProgram.Of("Api"), verb, Saved], Settings(directory, database));
         Assert.True(code == await program.Exit(), program.Log);
         Assert.Contains(saying, Assert.Single(program.Lines), StringComparison.Ordinal);
+    }
+
+    private static async Task<string> Run(int code, DataDirectory directory, string database, params string[] words)
+    {
+        var settings = Settings(directory, database);
+        settings["NANNY_urls"] = "http://127.0.0.1:0";
+        await using var program = new RunningProgram([BuiltProgram.Of("Api"), .. words], settings);
+        Assert.True(code == await program.Exit(), program.Log);
+        return program.Log;
     }
 
     private static RunningProgram Start(DataDirectory directory, string database, string? password)

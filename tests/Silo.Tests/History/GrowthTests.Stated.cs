@@ -2,6 +2,7 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Silo.Backups;
+using NannyOrleans.Silo.Storage;
 
 namespace NannyOrleans.Silo.Tests.History;
 
@@ -31,6 +32,7 @@ public sealed partial class GrowthTests
                 file, "SELECT group_concat(name) FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'")),
             await onPostgres.Ask<string>("SELECT string_agg(tablename, ',') FROM pg_tables WHERE schemaname = current_schema()"),
             RestoreMarkTable.Name,
+            MoveMark.Table,
         ];
 
         var stated = Stated("Tables");

@@ -7,6 +7,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Servers;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Upgrades;
 using NannyOrleans.Domain.Vulnerabilities;
@@ -345,6 +346,11 @@ internal static partial class Stored
             HasPaused = true,
             IsResumed = true,
             Heard = ["c0123456789abcdef/pve1"],
+        },
+        ["server-members"] = new ServerMembers
+        {
+            All = [new("nanny1@192.0.2.11", "server") { Macs = ["bc:24:11:00:00:01"], JoinedAt = Noon, LastSeenAt = Noon }],
+            DatabaseAddresses = ["192.0.2.5"],
         },
         ["advisory-book"] = new AdvisoryBook
         {
