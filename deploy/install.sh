@@ -182,13 +182,17 @@ register() {
         install -m 644 "$work/authority.pem" "$etc/authority.pem.new" && sync "$etc/authority.pem.new"
         mv "$etc/authority.pem.new" "$etc/authority.pem"
     fi
-    [ -z "$is_new_address" ] || nannyagent set api_url "$server"
+    if [ -n "$is_new_address" ]; then
+        cp -p "$etc/config.yml" "$work/config.before"
+        nannyagent set api_url "$server"
+    fi
     names_a_server || printf '\napi_url: %s\n' "$server" >>"$etc/config.yml"
     [ -z "$watch_only" ] || nannyagent set watch_only "$watch_only"
     [ -z "$update_commands" ] || nannyagent set update_commands "$update_commands"
     [ -z "$given_proxies" ] || printf '%s\n' "$given_proxies" | install -m 600 /dev/stdin "$etc/proxy.env"
     say "Registering this host"
     nannyagent register --if-needed --as-member --qr ${move:+"$move"}
+    rm -f "$work/config.before"
     systemctl enable --quiet nannyagent
     systemctl restart nannyagent
     say "Checking this host"
@@ -257,7 +261,8 @@ main() {
     export DEBIAN_FRONTEND=noninteractive
     umask 022
     etc=/etc/nannyagent work=$(mktemp -d)
-    trap 'rm -rf "$work"' EXIT
+    # An agent that was not accepted at its new address keeps the old one.
+    trap '[ ! -e "$work/config.before" ] || cp -p "$work/config.before" "$etc/config.yml"; rm -rf "$work"' EXIT
     trap 'exit 1' INT TERM HUP
     chmod 755 "$work"
     take_kept_proxies

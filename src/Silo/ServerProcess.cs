@@ -95,7 +95,8 @@ public static class ServerProcess
         OptionsValidationException invalid => string.Join(" ", invalid.Failures),
         DbException { SqlState: "26000" or "42P05" } => // a prepared statement is missing, or is another client's
             $"{failure.Message}. If PgBouncer is in front of the database, set pool_mode = session.",
-        CannotStartException or DbException or SocketException => failure.Message,
+        DbException => PostgresDatabase.Describe(failure),
+        CannotStartException or SocketException => failure.Message,
         IOException { InnerException: not null } => failure.Message, // Kestrel's: an address that is in use
         InvalidDataException { InnerException: FormatException json } => // of appsettings.json
             $"{failure.Message} {json.GetBaseException().Message} Correct the file.",

@@ -39,17 +39,11 @@ internal sealed class SystemdMachine : IAsyncDisposable
         await Boot(await DebianBase.Path("systemd"), [], null, shared, network: "empty");
 
     /// <summary>Boots one that also has the lab's Docker. Its units are masked: they would use this machine's network.</summary>
-    public static async Task<SystemdMachine> BootWithDocker(string server)
+    public static async Task<SystemdMachine> BootWithDocker(string? server, string network = "none", params (string, string)[] shared)
     {
         var lower = $"{(await DebianBase.Path("systemd")).Split(':')[0]}:{await DebianBase.Path("docker")}";
-        return await Boot(lower, ["containerd.service", "docker.service", "docker.socket", "docker-registry.service"], server, []);
-    }
-
-    /// <summary>Boots one with a network of its own, in which Docker's engine may run.</summary>
-    public static async Task<SystemdMachine> BootAloneWithDocker(params (string Here, string There)[] shared)
-    {
-        var lower = $"{(await DebianBase.Path("systemd")).Split(':')[0]}:{await DebianBase.Path("docker")}";
-        return await Boot(lower, ["docker-registry.service"], null, shared, network: "empty");
+        string[] masked = ["containerd.service", "docker.service", "docker.socket", "docker-registry.service"];
+        return await Boot(lower, masked, server, shared, network);
     }
 
     private static async Task<SystemdMachine> Boot(

@@ -47,7 +47,11 @@ read_address() {
         2,--address) address=$2 ;;
         *) usage 2 ;;
     esac
-    printf %s "$address" | grep -zqxE '[A-Za-z0-9._:-]+' || fail "--address must be an IP address or a name of this machine." 2
+    found=$(getent ahosts -- "$address" | awk 'NR == 1 { print $1 }')
+    case "${found:=$address} $(hostname -I) " in
+        127.* | *" $found "*) ;;
+        *) fail "--address must be an IP address or a name of this machine. It has: $(hostname -I)" 2 ;;
+    esac
 }
 
 # The server waits for its database for ever, and so would systemctl.
@@ -105,7 +109,7 @@ print_join_data() {
     [ -n "$(value_of NANNY_Silo__Address)" ] || fail "Set NANNY_Silo__Address to this machine's address, and restart the server."
     check_editable
     for key in $keys; do cp "$data/$key" "$work/"; done
-    [ ! -e "$data/https-authority.pem" ] || cp "$data/https-authority.pem" "$work/"
+    for file in https-authority.pem plain-port-closed; do [ ! -e "$data/$file" ] || cp "$data/$file" "$work/"; done
     cp "$settings" "$work/settings"
     assignment NANNY_Silo__Postgres "$connection" >"$work/added"
     tar -C "$work" -c .
@@ -126,7 +130,7 @@ join_servers() {
     find "$data" -maxdepth 1 -type f ! -name appsettings.json -exec mv -t "$aside" {} +
     [ ! -e "$settings" ] || cp "$settings" "$aside/"
     chown -R nannyorleans: "$aside"
-    find "$work" -maxdepth 1 -type f \( -name '*.pem' -o -name '*.key' \) \
+    find "$work" -maxdepth 1 -type f \( -name '*.pem' -o -name '*.key' -o -name plain-port-closed \) \
         -exec install -m 600 -o nannyorleans -g nannyorleans -t "$data" {} +
     save_settings "$work/settings"
     start_server

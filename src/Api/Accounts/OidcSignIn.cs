@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Security.Claims;
 using System.Text.RegularExpressions;
@@ -125,6 +126,7 @@ internal static partial class OidcSignIn
             {
                 challenge.RedirectUri = $"{Done}?{UserCode}={Uri.EscapeDataString(code)}";
                 challenge.Prompt = "login";
+                challenge.MaxAge = TimeSpan.Zero;
                 challenge.SetString(UserCode, code);
             }
 
@@ -142,6 +144,13 @@ internal static partial class OidcSignIn
     {
         var services = context.HttpContext.RequestServices;
         var (issuer, subject) = (context.SecurityToken.Issuer, context.SecurityToken.Subject);
+        if (context.Properties!.GetString(UserCode) is not null && !IsFresh(context))
+        {
+            context.HandleResponse();
+            await Refused("The provider did not confirm a new sign-in, which an approval needs.").ExecuteAsync(context.HttpContext);
+            return;
+        }
+
         var claims = await UserInfo.CollectClaims(context, options.RoleClaim is "" ? [NameClaim] : [NameClaim, options.RoleClaim]);
         string[] groups = [.. claims.Where(claim => IsRoleClaim(claim, options)).Select(claim => claim.Value)];
         if (options.RoleClaim.Length > 0 && groups is [])
@@ -177,6 +186,11 @@ internal static partial class OidcSignIn
             context.Properties!.Items[name] = value;
         }
     }
+
+    // The request for a new sign-in travels through the browser, so only the provider's answer counts. Both times are by its clock.
+    private static bool IsFresh(TokenValidatedContext context) =>
+        long.TryParse(context.Principal!.FindFirstValue("auth_time"), CultureInfo.InvariantCulture, out var signedInAt)
+        && new DateTimeOffset(context.SecurityToken.IssuedAt, TimeSpan.Zero).ToUnixTimeSeconds() - signedInAt < ConfirmsFor.TotalSeconds;
 
     private static bool IsRoleClaim(Claim claim, OidcOptions options) =>
         claim.Type.Equals(options.RoleClaim, StringComparison.OrdinalIgnoreCase);

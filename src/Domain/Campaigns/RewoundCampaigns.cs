@@ -7,7 +7,8 @@ namespace NannyOrleans.Domain.Campaigns;
 public static class RewoundCampaigns
 {
     private const string Server = "NannyOrleans";
-    private const string Reason = "Ended because the server's data has gone back in time.";
+    private const string Reason = "Ended because the server's data has gone back in time. "
+        + "On nodes whose agent is from an older release, check maintenance mode, Ceph flags and stopped guests yourself.";
 
     /// <summary>The refusal for starting or resuming one meanwhile.</summary>
     public static Refusal Refusal { get; } = new(
@@ -34,8 +35,7 @@ public static class RewoundCampaigns
             return isEnding ? campaign : CampaignMachine.Abort(campaign, Server, now).Value! with { Reason = Reason };
         }
 
-        const string Note = "Each agent ends its node's maintenance mode, clears its Ceph flags and starts its guests. "
-            + "Migrated guests stay where they are, unless HA moves them back.";
+        const string Note = "Other agents undo these by themselves. Migrated guests stay where they are, unless HA moves them back.";
         return CampaignEnding.End(campaign with { Reason = Reason }, now, Note);
     }
 }

@@ -23,6 +23,10 @@ public sealed record NodeState
     /// </summary>
     public long Epoch { get; init; }
 
+    /// <summary>When its last agent was revoked; null if none was, or an older release did it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? RevokedAt { get; init; }
+
     /// <summary>Jobs sent or to be sent and not known to have ended, oldest first.</summary>
     public IReadOnlyList<OutboxEntry> Outbox { get; init; } = [];
 }

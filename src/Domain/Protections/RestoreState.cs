@@ -17,12 +17,14 @@ public sealed record RestoredBackup(DateTimeOffset MadeAt, DateTimeOffset Restor
 
     /// <summary>
     /// True for an agent whose approval was lost with this restore. Its token proves the approval, and its id says when that was. An
-    /// agent stays out if an administrator has revoked or replaced the node's agent since.
+    /// agent stays out if its node has a newer agent, or if one was revoked there since the restore. This only holds for a week, while
+    /// somebody is still watching, because the restore may have lost the agent's revocation too.
     /// </summary>
-    public bool HasLostApprovalOf(AgentId agent, NodeState node)
+    public bool HasLostApprovalOf(AgentId agent, NodeState node, DateTimeOffset now)
     {
-        var isNodeAsBackedUp = node.Agent is { } known ? ApprovedAt(known) <= MadeAt : node.Epoch is 0;
-        return isNodeAsBackedUp && MadeAt < ApprovedAt(agent) && ApprovedAt(agent) < RestoredAt;
+        var approvedAt = ApprovedAt(agent);
+        var isNewest = node.Agent is { } known ? ApprovedAt(known) < approvedAt : node.Epoch is 0 || node.RevokedAt <= MadeAt;
+        return isNewest && MadeAt < approvedAt && approvedAt < RestoredAt && now < RestoredAt.AddDays(7);
 
         static DateTimeOffset ApprovedAt(AgentId id) => JobId.Parse(id.Value).Time;
     }
@@ -52,9 +54,13 @@ public sealed record RestoreState
     /// <summary>The keys of the nodes whose agents have reported their rollbacks since, or are too old to remember any.</summary>
     public IReadOnlyList<string> Heard { get; init; } = [];
 
+    /// <summary>True once an agent has connected that keeps data marks, and could therefore tell of a loss.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasWitness { get; init; }
+
     /// <summary>Takes a restore. What the backup knew of an earlier one does not count.</summary>
     public RestoreState Begin(RestoredBackup backup, DateTimeOffset now) =>
-        Backup == backup ? this : new() { Backup = backup, StartedAt = now };
+        Backup == backup ? this : new() { Backup = backup, StartedAt = now, HasWitness = HasWitness };
 
     /// <summary>Numbers the restores, so that a mark from before a known one is not taken for news; 0 before the first.</summary>
     public long Generation() => Backup?.RestoredAt.ToUnixTimeMilliseconds() ?? 0;

@@ -83,7 +83,7 @@ internal sealed partial class ClusterPatchOrchestrator(
             return tooNew;
         }
 
-        if (await data.Check() is { HoldsWork: true })
+        if (await IsRewound())
         {
             return RewoundCampaigns.Refusal;
         }
@@ -299,8 +299,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         }
     }
 
-    // The last status is a few seconds old at most, and the nodes check again before they send a job.
-    private async Task<bool> IsRewound() => data.Last is not { HoldsWork: false } && await data.Check() is { HoldsWork: true };
+    private async Task<bool> IsRewound() => await data.Check() is { HoldsWork: true };
 
     private async Task StopIfRewound()
     {

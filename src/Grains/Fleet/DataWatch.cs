@@ -10,7 +10,11 @@ namespace NannyOrleans.Grains.Fleet;
 /// <param name="HoldsWork">True while no task may change a machine.</param>
 /// <param name="NeedsPause">True until the schedules have stored their pause.</param>
 /// <param name="LostGeneration">The generation of the mark that was presented, if the data lacks that mark; null otherwise.</param>
-public sealed record DataStatus(DataMark Mark, long Generation, long Sequence, bool HoldsWork, bool NeedsPause, long? LostGeneration);
+public sealed record DataStatus(DataMark Mark, long Generation, long Sequence, bool HoldsWork, bool NeedsPause, long? LostGeneration)
+{
+    /// <summary>True shortly after the whole installation has started, until an agent has connected that could tell of a loss.</summary>
+    public bool AwaitsWitness { get; init; }
+}
 
 /// <summary>
 /// Finds out whether the server's data has gone back in time. Agents remember a mark across the loss of the server's machine, and each
@@ -20,6 +24,7 @@ public sealed class DataWatch(IGrainFactory grains)
 {
     private readonly Lock gate = new();
     private volatile bool isUpgraded;
+    private volatile bool hasHeardWitness;
 
     /// <summary>The latest status; null before the first check, and while a silo of an older release runs.</summary>
     public DataStatus? Last { get; private set; }
@@ -47,13 +52,20 @@ public sealed class DataWatch(IGrainFactory grains)
     /// <summary>Checks the mark that an agent presents. A loss is stored when this returns.</summary>
     public async Task<DataStatus?> CheckAgent(string? mark)
     {
-        if (Last is { } last && (mark is null or DataMark.None || mark == last.Mark.Value))
+        var status = Last;
+        if (status is null || !(mark is null or DataMark.None || mark == status.Mark.Value))
         {
-            return last;
+            status = await Verify(mark);
+            status = status?.Generation == Last?.Generation ? status : await Check();
         }
 
-        var status = await Verify(mark);
-        return status?.Generation == Last?.Generation ? status : await Check();
+        if (status is not null && mark is not null && !hasHeardWitness)
+        {
+            await grains.LastRestore().HearWitness();
+            hasHeardWitness = true;
+        }
+
+        return status;
     }
 
     private async Task<DataStatus?> Verify(string? mark)
@@ -64,13 +76,13 @@ public sealed class DataWatch(IGrainFactory grains)
             return null;
         }
 
-        var status = await grains.LastRestore().Check(mark);
+        var status = await grains.LastRestore().Check(mark, hasHeardWitness);
         if (status.LostGeneration is not { } generation)
         {
             return status;
         }
 
         await grains.LastRestore().Rewind(generation);
-        return await grains.LastRestore().Check(mark: null);
+        return await grains.LastRestore().Check(mark: null, hasHeardWitness);
     }
 }

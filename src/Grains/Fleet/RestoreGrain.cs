@@ -35,10 +35,16 @@ public interface IRestoreGrain : IGrainWithIntegerKey
     [Alias("Hear")]
     Task Hear(string node);
 
-    /// <summary>Returns the status of the data, and whether it lacks an earlier mark. Changes nothing.</summary>
+    /// <summary>Returns the status of the data, and whether it lacks an earlier mark. Stores nothing.</summary>
+    /// <param name="mark">The earlier mark; null for none.</param>
+    /// <param name="hasHeardWitness">True when an agent that keeps marks has connected to the calling process.</param>
     [AlwaysInterleave]
     [Alias("Check")]
-    Task<DataStatus> Check(string? mark);
+    Task<DataStatus> Check(string? mark, bool hasHeardWitness);
+
+    /// <summary>Notes that an agent which keeps marks has connected, and that its mark was checked.</summary>
+    [Alias("HearWitness")]
+    Task HearWitness();
 
     /// <inheritdoc cref="RestoreState.Rewind"/>
     [Alias("Rewind")]
@@ -57,6 +63,9 @@ internal sealed class RestoreGrain(
     [PersistentState("restore")] IPersistentState<RestoreState> stored, IEnumerable<IRestoreMark> marks, DataMarks dataMarks,
     IAuditLog audit, TimeProvider clock) : Grain, IRestoreGrain
 {
+    private readonly long activatedAt = clock.GetTimestamp();
+    private bool isWitnessHeard;
+
     // Nobody gets an answer before the mark is taken, so nothing acts on restored data without knowing of it.
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -78,8 +87,16 @@ internal sealed class RestoreGrain(
 
     public Task Hear(string node) => stored.Replace(stored.State.Hear(NodeKey.Parse(node)), this);
 
-    public async Task<DataStatus> Check(string? mark)
+    public Task HearWitness()
     {
+        isWitnessHeard = true;
+        return stored.Replace(stored.State.HasWitness ? stored.State : stored.State with { HasWitness = true }, this);
+    }
+
+    public async Task<DataStatus> Check(string? mark, bool hasHeardWitness)
+    {
+        isWitnessHeard |= hasHeardWitness;
+
         // The new mark is read first. In the other order, a failover in between would replace the old one unnoticed.
         var state = stored.State;
         var newest = await audit.Find(new(1)) is [var entry] ? entry : null;
@@ -93,7 +110,10 @@ internal sealed class RestoreGrain(
         var rewoundAt = state.Backup is { IsRewind: true } rewind ? rewind.RestoredAt : (DateTimeOffset?)null;
         return new(
             new(dataMarks.Write(state.Generation(), newest), rewoundAt),
-            state.Generation(), newest?.Sequence ?? 0, state.HoldsWork(), state.NeedsPause(), lost);
+            state.Generation(), newest?.Sequence ?? 0, state.HoldsWork(), state.NeedsPause(), lost)
+        {
+            AwaitsWitness = state.HasWitness && !isWitnessHeard && clock.GetElapsedTime(activatedAt) < RestoreState.AgentsAwaited,
+        };
     }
 
     public async Task Rewind(long generationOfMark)

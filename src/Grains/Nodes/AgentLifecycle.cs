@@ -39,7 +39,11 @@ internal sealed class AgentLifecycle(
 
     public async Task Revoke()
     {
-        await store.Save(NodeMachine.Revoke(store.State));
+        if (store.State.Agent is not null)
+        {
+            await store.Save(NodeMachine.Revoke(store.State) with { RevokedAt = clock.GetUtcNow() });
+        }
+
         NodeLog.Revoked(logger, store.Key);
         await connection.Close("The agent was revoked.");
         await abandoned.EndOrphans();

@@ -19,8 +19,7 @@ internal sealed class JobHolds(
     {
         try
         {
-            var mustWait = await rewind.Holds(entry) || await FindAwaitedRollbacks(entry) is not null;
-            return mustWait ? null : await AddCurrentHolds(entry);
+            return await FindWaitReason(entry) is null ? await AddCurrentHolds(entry) : null;
         }
         catch (Exception failure)
         {
@@ -51,17 +50,17 @@ internal sealed class JobHolds(
     /// <summary>Returns true if a job must not be sent now. Its operation then shows why, and a retry is scheduled.</summary>
     public async Task<bool> DeferIfUnsafe(OutboxEntry entry)
     {
-        var isRewound = await rewind.Holds(entry);
-        if ((isRewound ? RewindGate.Awaited : await FindAwaitedRollbacks(entry)) is not { } awaited)
+        if (await FindWaitReason(entry) is not { } awaited)
         {
             return false;
         }
 
         retry.Schedule();
-        if (isRewound && entry.Vm is null && (entry.CancelRequested || entry.Operation.Campaign is not null))
+        if (awaited is RewindGate.Resume && entry.Vm is null && (entry.CancelRequested || entry.Operation.Campaign is not null))
         {
             // Otherwise it would start at the resume, before its agent hears of the cancellation.
-            await results.Record(entry, new(entry.Job.Id, JobOutcome.Cancelled, "Not sent, because the server's data has gone back."));
+            const string Reason = "Withdrawn because the server's data has gone back in time. It may have run in the time that was lost.";
+            await results.Record(entry, new(entry.Job.Id, JobOutcome.Cancelled, Reason));
         }
         else if (entry.LastOutcome is null)
         {
@@ -71,8 +70,8 @@ internal sealed class JobHolds(
         return true;
     }
 
-    private async Task<string?> FindAwaitedRollbacks(OutboxEntry entry) =>
-        RememberedRollbacks.Installs(entry) ? await gate.FindWaitReason(entry) : null;
+    private async Task<string?> FindWaitReason(OutboxEntry entry) =>
+        await rewind.FindWaitReason(entry) ?? (RememberedRollbacks.Installs(entry) ? await gate.FindWaitReason(entry) : null);
 
     private async Task<OutboxEntry> AddCurrentHolds(OutboxEntry entry) => RememberedRollbacks.Installs(entry)
         ? RememberedRollbacks.WithHoldsOfNow(entry, await settings.Holds(ExceptionTarget.Of(entry.Operation)))

@@ -208,7 +208,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
     public Task<bool> IsAgent(AgentId agent) => Task.FromResult(store.State.Agent == agent);
 
     public Task<bool> HasLostApproval(AgentId agent, RestoredBackup backup) =>
-        Task.FromResult(backup.HasLostApprovalOf(agent, store.State));
+        Task.FromResult(backup.HasLostApprovalOf(agent, store.State, clock.GetUtcNow()));
 
     private Task SendDue() => dispatcher.SendDue();
 }

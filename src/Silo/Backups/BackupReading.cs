@@ -48,8 +48,14 @@ internal static class BackupReading
         string[] files = [.. keys, .. BackupContents.Databases];
         if (aside is not null)
         {
+            var needed = files.Sum(file => new FileInfo(Path.Combine(directory, file)).Length);
+            if (new DriveInfo(options.DataDirectory).AvailableFreeSpace < needed)
+            {
+                throw new CannotStartException($"The backup needs {(needed >> 20) + 1} MiB beside the current data. Free some space.");
+            }
+
             BackupFiles.Write(begun, []); // first, so that no server starts on half of the files
-            MoveAside(options, files.Union(BackupContents.Optional), aside);
+            MoveAside(options, files.Union([HttpsFiles.Authority]), aside);
         }
 
         if (!File.Exists(begun)) // or what is there comes from a restore that was cut off, and is written once more

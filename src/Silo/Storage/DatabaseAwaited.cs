@@ -42,7 +42,7 @@ internal sealed partial class DatabaseAwaited(NpgsqlDataSource database, ILogger
         }
         catch (Exception away) when (away is SocketException || PostgresDatabase.IsAway(away))
         {
-            return away.Message;
+            return PostgresDatabase.Describe(away);
         }
     }
 

@@ -82,6 +82,11 @@ public static class PostgresDatabase
         || (failure is NpgsqlException { InnerException: null } && failure.Message.StartsWith("No suitable", StringComparison.Ordinal))
         || (failure is NpgsqlException { InnerException: AggregateException all } && all.InnerExceptions.Any(IsAway));
 
+    /// <summary>A failure's message. With several hosts, the driver's own leaves out what each of them has answered.</summary>
+    public static string Describe(Exception failure) => failure.InnerException is AggregateException all
+        ? string.Join("; ", all.InnerExceptions.Select(one => one.Message.TrimEnd('.')))
+        : failure.Message;
+
     private const long TurnKey = 0x6e616e6e79; // "nanny"
 
     private static void Unless(NpgsqlConnectionStringBuilder said, string key, object value)

@@ -51,12 +51,15 @@ public sealed class RestoreTests
     [InlineData(-5, null, 4, false)] // revoked
     [InlineData(-5, 1, 1, false)] // replaced after the restore
     [InlineData(-5, -4, 1, false)] // its successor was readmitted
+    [InlineData(-4, -5, 1, true)] // its predecessor was
     [InlineData(1, -48, 1, false)]
     public void Only_an_agent_whose_approval_the_restore_has_lost_is_readmitted(int approved, int? known, int epoch, bool isReadmitted)
     {
         var node = new NodeState { Agent = known is { } hours ? Approved(hours) : null, Epoch = epoch };
 
-        Assert.Equal(isReadmitted, Restored.Backup!.HasLostApprovalOf(Approved(approved), node));
+        Assert.Equal(isReadmitted, Restored.Backup!.HasLostApprovalOf(Approved(approved), node with { RevokedAt = Some.Noon }, Some.Noon));
+        Assert.False(Restored.Backup.HasLostApprovalOf(Approved(approved), node, Some.Noon.AddDays(7)));
+        Assert.True(Restored.Backup.HasLostApprovalOf(Approved(-5), new() { Epoch = 2, RevokedAt = Some.Noon.AddDays(-2) }, Some.Noon));
 
         // A ULID begins with its milliseconds in base 32.
         static AgentId Approved(int hours)

@@ -15,6 +15,8 @@ public sealed class ComposeFileTests
     private const string Start = $$"""
         set -e
         ip link set dev lo up
+        systemd-run --unit engine --property Delegate=yes dockerd
+        timeout 60 sh -c 'until docker info >/dev/null 2>&1; do sleep 1; done'
         cp -r /opt/deploy /root/ && cd /root/deploy
         docker load --input /opt/made/repo/nannyorleans_*_image.tar
         docker import -c 'ENV PATH=/usr/lib/postgresql/17/bin:/usr/bin' -c 'CMD ["start-postgres"]' /opt/made/debian.tar postgres:16
@@ -35,6 +37,7 @@ public sealed class ComposeFileTests
         $as initdb -D data -U "$POSTGRES_USER" --pwfile password -A scram-sha-256 -E UTF8
         echo "CREATE DATABASE $POSTGRES_DB" | $as postgres --single -D data postgres
         echo 'host all all all scram-sha-256' >>data/pg_hba.conf
+        install -d -o postgres /var/run/postgresql
         exec $as postgres -D data -c 'listen_addresses=*'
         """;
 
@@ -44,8 +47,8 @@ public sealed class ComposeFileTests
         Releases.Need();
         using var made = new DataDirectory();
         await Task.WhenAll(BuildImage(made), BuildStandIn(made));
-        await using var machine = await SystemdMachine.BootAloneWithDocker(
-            (made.Path, "/opt/made"), ($"{BuiltProgram.Repository}/deploy", "/opt/deploy"));
+        await using var machine = await SystemdMachine.BootWithDocker(
+            server: null, network: "empty", (made.Path, "/opt/made"), ($"{BuiltProgram.Repository}/deploy", "/opt/deploy"));
         await Run(Start);
 
         await Until($"{Curl}/readyz", "ready");
@@ -91,7 +94,7 @@ public sealed class ComposeFileTests
             }
         }
 
-        Task<string> ReadLogs() => machine.Try("journalctl -u docker -n 15; cd /root/deploy && docker compose logs --tail 15");
+        Task<string> ReadLogs() => machine.Try("journalctl -u engine -n 15; cd /root/deploy && docker compose logs --tail 15");
     }
 
     private static async Task BuildImage(DataDirectory made)

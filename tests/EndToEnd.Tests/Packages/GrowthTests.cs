@@ -160,7 +160,9 @@ public sealed class GrowthTests(Releases releases) : IClassFixture<Releases>, IA
                 -e 's/server3:8090/{AddressOf(3)}:{ports.Http}/' {servers[2].Root}/usr/share/nannyorleans/haproxy.cfg >haproxy.cfg
             """);
         var settings = new Dictionary<string, string> { ["NANNY_TLS"] = files.PathOf("tls.pem") };
-        Keep(new RunningProgram(["/usr/sbin/haproxy", "-db", "-f", files.PathOf("haproxy.cfg")], settings));
+        var haproxy = Keep(new RunningProgram(["/usr/sbin/haproxy", "-db", "-f", files.PathOf("haproxy.cfg")], settings));
+        string[] isReady = ["-fsS", "--cacert", files.PathOf("balancer.crt"), $"https://127.0.0.1:{ports.Balancer}/readyz"];
+        await haproxy.WithLog(Waiting.Until(() => Command.Run("curl", isReady), curl => curl.ExitCode is 0, "HAProxy"));
 
         // What the install command does with --move.
         lab.AgentVariables = [("SSL_CERT_FILE", files.PathOf("balancer.crt"))];
