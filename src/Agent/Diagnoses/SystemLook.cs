@@ -68,20 +68,45 @@ internal sealed class SystemLook(Programs programs, IReadOnlyList<string> entry,
         };
     }
 
-    /// <summary>Reads the newest entries of the changelog of a package's pending version.</summary>
+    /// <summary>Reads the entries of a package's changelog that are newer than its installed version.</summary>
     public async Task<Check> Changelog(string package, CancellationToken cancellationToken)
     {
+        const int MaxLength = 3500;
         const string Script = """
-            if command -v apt-get >/dev/null; then apt-get -qq changelog "$1"
-            elif command -v dnf >/dev/null; then dnf -q repoquery --upgrades --latest-limit 1 --changelogs "$1"
+            if command -v apt-get >/dev/null; then
+                installed=$(dpkg-query -W -f '${source:Version}\n' -- "$1" 2>/dev/null | head -n 1)
+                apt-get -qq changelog "$1" | while IFS= read -r line; do
+                    case $line in [a-z0-9]*' ('*') '*';'*)
+                        version=${line#*'('}
+                        if [ -n "$installed" ] && dpkg --compare-versions "${version%%')'*}" le "$installed"; then
+                            [ -n "$found" ] || echo "The changelog has no entry after the installed version, $installed."
+                            break
+                        fi
+                        found=yes
+                    esac
+                    printf '%s\n' "$line"
+                done
+            elif command -v dnf >/dev/null; then
+                installed=$(rpm -q --changelog -- "$1" | awk 'NR == 1 && $1 == "*" { print $NF }')
+                dnf -q repoquery --upgrades --latest-limit 1 --changelogs "$1" |
+                    awk -v installed="$installed" '$1 == "*" && $NF == installed { exit } { print }'
             else echo 'this package manager has changelogs of installed versions only' >&2
-            fi | head -n 60 | head -c 3500
+            fi | head -c 8000
             """;
         var end = await Run(["timeout", "-k", "5", "50", "sh", "-c", Script, "sh", package], LookLimit, cancellationToken);
         var text = end.Output.Trim();
-        return end.ExitCode is 0 && text.Length > 0
-            ? new("changelog", CheckResult.Ok, PlainText.Lines(text), null)
-            : Verdicts.Unknown("changelog", $"No changelog of {package} could be read. {PlainText.Of(end.Error.Trim(), 300)}");
+        if (end.ExitCode is not 0 || text.Length is 0)
+        {
+            return Verdicts.Unknown("changelog", $"No changelog of {package} could be read. {PlainText.Of(end.Error.Trim(), 300)}");
+        }
+
+        if (text.Length > MaxLength)
+        {
+            var cut = text.LastIndexOf('\n', MaxLength);
+            text = $"{text[..Math.Max(cut, 0)]}\n\n(More entries follow. To read them all, use the package manager on the machine.)";
+        }
+
+        return new("changelog", CheckResult.Ok, PlainText.Lines(text), null);
     }
 
     private Task<ProgramEnd> LookUp(string name, CancellationToken cancellationToken) =>

@@ -17,6 +17,9 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     // A run that was paused for longer gets a new backup.
     private static readonly TimeSpan LongestRun = TimeSpan.FromDays(1);
 
+    // The weekly run's backup, with a day to spare for a run that is late.
+    private static readonly TimeSpan NightlyBackupAge = TimeSpan.FromDays(8);
+
     private readonly PveNode node = guest.Node;
     private readonly Protection policy = order.Policy;
     private readonly OwnersBackups owners = new(guest);
@@ -84,7 +87,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         if (snapshot.Name != name)
         {
             var now = node.Clock.GetUtcNow();
-            var isStillWanted = snapshot.Name == firstOfBatch || UpgradeKeeping.Keeps(snapshot, now);
+            var isStillWanted = order.IsNightly || snapshot.Name == firstOfBatch || UpgradeKeeping.Keeps(snapshot, now);
             return (changed && !isStillWanted) || snapshot.Until < now;
         }
 
@@ -324,7 +327,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         return served;
     }
 
-    // The backup of this update or of its run, else a recent one that has passed verification.
+    // The backup of this update or of its run, else a recent one that has passed verification. A nightly run takes any of the last week.
     private async Task<Archive?> FindUsable(List<Archive> archives, List<string> served, DateTimeOffset now)
     {
         var usable = archives.FindAll(archive => !archive.IsDamaged && !served.Contains(archive.Storage));
@@ -335,6 +338,11 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
 
         var oldest = now.AddHours(-(policy.BackupHours ?? 24));
         var verified = usable.Find(archive => archive.Verification is "ok" && archive.Point.At <= now && archive.Point.At > oldest);
+        if (order.IsNightly)
+        {
+            verified = usable.Find(archive => archive.Point.At <= now && now - archive.Point.At < NightlyBackupAge) ?? verified;
+        }
+
         try
         {
             return verified is not null && await new GuestBackups(guest).IsOfThisGuest(verified) ? verified : null;

@@ -9,11 +9,13 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
+using NannyOrleans.Grains.Schedules;
 
 namespace NannyOrleans.Api.Agents;
 
@@ -33,7 +35,7 @@ internal static class AgentEndpoints
             .WithSummary(
                 "Set what can't be discovered: platform_family, tags, notes, the agent inside a VM (vm_agent), whether a VM may be updated "
                 + "through its QEMU guest agent (agentless_vm), paid_support_until, and whether a container made from an image is updated "
-                + "(update_image). Null removes a value.")
+                + "(update_image). Also set its update_policy. Null removes a value.")
             .Produces<AgentRow>().ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         agents.MapPost("/{id}/revoke", Revoke).Needs(Powers.Administer).WithName("RevokeAgent")
             .WithSummary("Revoke a host's agent: disconnects it, invalidates its token, and ends its tasks as interrupted. To return, the host must be registered and approved again.")
@@ -47,7 +49,9 @@ internal static class AgentEndpoints
     /// <param name="http">Gets the headers.</param>
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
-    internal static async Task<IResult> List([AsParameters] AgentListRequest query, HttpContext http, Requester who, IGrainFactory grains)
+    /// <param name="clock">The server's clock.</param>
+    internal static async Task<IResult> List(
+        [AsParameters] AgentListRequest query, HttpContext http, Requester who, IGrainFactory grains, TimeProvider clock)
     {
         var (wanted, errors) = query.Read(http.Request.Query.Keys);
         if (wanted is null)
@@ -63,17 +67,24 @@ internal static class AgentEndpoints
         }
 
         // As objects: each row is written with the fields of its own kind.
-        var rows = page.Rows.Skip(query.Skip);
+        var rows = await grains.AddScheduledWork([.. page.Rows.Skip(query.Skip)], who.Sight, clock.GetUtcNow());
         return TypedResults.Ok<IEnumerable<object>>(query.Columns is { } columns ? rows.Select(columns.Of) : rows.ToArray<object>());
     }
 
     /// <param name="id">Its id, or any short form that means one thing alone: lxc-100, guest-lxc-100, lxc-100-web, a vmid, a name.</param>
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
-    internal static async Task<Results<Ok<object>, ProblemHttpResult>> Get(string id, Requester who, IGrainFactory grains)
+    /// <param name="clock">The server's clock.</param>
+    internal static async Task<Results<Ok<object>, ProblemHttpResult>> Get(
+        string id, Requester who, IGrainFactory grains, TimeProvider clock)
     {
         var (target, problem) = await grains.ResolveAgent(id, who);
-        return target is null ? problem! : Row(target);
+        if (target is null)
+        {
+            return problem!;
+        }
+
+        return TypedResults.Ok<object>((await grains.AddScheduledWork([AgentRow.Of(target)!], who.Sight, clock.GetUtcNow()))[0]);
     }
 
     /// <param name="id">Its id, or any short form that means one thing alone.</param>
@@ -123,9 +134,7 @@ internal static class AgentEndpoints
             return guarded;
         }
 
-        var cluster = grains.GetGrain<IClusterGrain>(target.Cluster.Value);
-        var refusal = target.Guest is { } guest ? await cluster.AnnotateGuest(guest.Vmid, change) : await cluster.AnnotateNode(target.Node.Name, change);
-        if (refusal is not null)
+        if (await grains.Annotate(target, change) is { } refusal)
         {
             return TypedResults.Problem(refusal.ToProblem());
         }
@@ -134,6 +143,11 @@ internal static class AgentEndpoints
         if (change.AgentlessVm is { } flag && after?.Guest is { } vm)
         {
             notice.Say(GuestAgents.FlagOverruled(vm, flag.To is true));
+        }
+
+        if (change.Policy is { } wanted && after?.Policy > wanted)
+        {
+            notice.Say($"Its policy stays {after.Policy.Spell()}, because a tag restricts it. Remove the tag in Proxmox VE.");
         }
 
         return after is null ? gone! : Row(after);

@@ -12,6 +12,7 @@ using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;
@@ -32,11 +33,13 @@ internal sealed partial class AttentionReader(
     private const int MostUnhealthy = 100;
     private const int MostRollbacks = 20;
     private const int MostMachines = 10;
+    private const int MostPending = 300;
 
     private readonly List<string> unread = [];
     private readonly List<Need> newHosts = [];
     private NeedFacts facts = new() { Rights = who.Rights, Now = clock.GetUtcNow() };
     private AlertSearchStatus? search;
+    private PendingWork? pending;
     private int openAlerts;
 
     public async Task<AttentionView> Read()
@@ -49,6 +52,7 @@ internal sealed partial class AttentionReader(
         await Try("rollbacks", ReadRollbacks);
         await Try("holds", ReadHolds);
         await Try("new hosts", ReadNewHosts);
+        await Try("pending updates", ReadPending);
 
         Need[] items = [.. Needs.Of(facts).Concat(newHosts).OrderBy(item => item.Rank)];
         var count = items.Count(item => item.NeedsDecision);
@@ -60,7 +64,7 @@ internal sealed partial class AttentionReader(
         }
 
         var problem = unread is [] ? null : $"The server could not read: {string.Join(", ", unread)}. Its log has the cause.";
-        return new(items, count, openAlerts, search, problem);
+        return new(items, count, openAlerts, search, problem) { Pending = pending };
     }
 
     private async Task Try(string part, Func<Task> read)
@@ -110,7 +114,7 @@ internal sealed partial class AttentionReader(
     {
         var book = await grains.Book().Get();
         var runs = new List<(string Schedule, RunSummary Run)>();
-        foreach (var schedule in book.Schedules.Where(schedule => schedule.ApprovalLead is not null))
+        foreach (var schedule in book.Schedules.Where(schedule => schedule.ApprovalLead is not null || schedule.Campaign is not null))
         {
             var sight = Previews.SeesWhole(who.Rights, schedule) ? Sight.All : who.Sight;
             runs.AddRange((await grains.SeenRuns(schedule, sight, count: 1)).Select(run => (schedule.Name, run)));
@@ -146,6 +150,24 @@ internal sealed partial class AttentionReader(
         {
             facts = facts with { Machines = (await ListMachines(filter, AlertNeeds.MostMachines)).Rows };
         }
+    }
+
+    private async Task ReadPending()
+    {
+        var waiting = await ListMachines("verdict=='needs-work'||verdict=='urgent'", MostPending);
+        var unknown = await ListMachines("packages_state=='unknown'&&update_status!=null&&status!='stopped'", 0);
+        var outlook = await grains.ReadOutlook(waiting.Rows, who.Sight, facts.Now);
+        var scheduled = new Dictionary<string, ScheduledWork>();
+        foreach (var row in waiting.Rows.Where(row => row.Facets!.Verdict is FacetState.NeedsWork))
+        {
+            if (outlook.Find(row) is { } work)
+            {
+                scheduled[row.Id] = work;
+            }
+        }
+
+        var unscheduled = waiting.Rows.Count(row => row.Status is not "stopped" && outlook.IsUncovered(row));
+        pending = new(scheduled, unscheduled, unknown.Total, waiting.Total > MostPending);
     }
 
     private Task<AgentPage> ListMachines(string filter, int most) => grains.List(new(filter, "name", most, Deleted: false), who.Sight);

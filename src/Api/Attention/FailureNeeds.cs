@@ -3,6 +3,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
@@ -35,15 +36,10 @@ internal static class FailureNeeds
             Cure = advice.Cure,
             Operation = operation,
         };
-        if (failure.Code is JobCode.ProbeFailed)
+        if (failure.Code is JobCode.ProbeFailed or JobCode.WorseAfterRun)
         {
-            var details = failure.Message.Replace("Worse after the update: ", string.Empty, StringComparison.Ordinal);
-            return row with { Rank = NeedRank.Unhealthy, Cause = $"Failed its health checks after an update: {details}" };
-        }
-
-        if (failure.Code is JobCode.WorseAfterRun)
-        {
-            return row with { Rank = NeedRank.Unhealthy, Cause = failure.Message };
+            var repair = ReportLink.ToRepair(machine);
+            return row with { Rank = NeedRank.Unhealthy, Cause = failure.Message, Help = new($"{repair.Text}…", repair.Page) };
         }
 
         if (failure.Code is JobCode.NoProtection)

@@ -151,9 +151,9 @@ internal sealed class Needs
             yield return new(NeedRank.Approval, schedule, $"Needs approval by {deadline:u}.", new("Review", page))
             {
                 WhoPage = page,
-                Detail = run.AskedFor is [_, ..] names && names.Count == machines
+                Detail = run.Reboots ?? (run.AskedFor is [_, ..] names && names.Count == machines
                     ? $"For {string.Join(", ", names)}."
-                    : $"For {Wording.Count(machines, "machine")}.",
+                    : $"For {Wording.Count(machines, "machine")}."),
                 Alert = Take(alert => alert.Key == $"{Approval}/{run.Id}"),
             };
         }

@@ -18,7 +18,7 @@ internal sealed class FleetNames(Topology fleet, bool hasUnreadHost)
     private readonly Dictionary<string, Target[]> matching = [];
     private int suggestions;
 
-    private Target[] All => field ??=
+    public Target[] All => field ??=
     [
         .. from cluster in fleet.Clusters
            from node in cluster.Nodes

@@ -47,7 +47,7 @@ internal sealed class Planning
     [
         new GroupSection(draft), new ScheduleSection(draft), new FreezeSection(draft), new ProtectionSection(draft),
         new GuestSettingsSection(draft), new HoldSection(draft), new LimitSection(draft), new TargetSection(draft), new RuleSection(draft),
-        new AdvisorySection(draft), new AcceptedRiskSection(draft),
+        new AdvisorySection(draft), new AcceptedRiskSection(draft), new PolicySection(draft),
     ];
 
     public static async Task<Planning> Of(ConfigRequest request, Draft draft)

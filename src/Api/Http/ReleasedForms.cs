@@ -46,7 +46,11 @@ internal static class ReleasedForms
             ["load_percent", "memory_percent", "disk_percent", "minutes", "security_days", "other_days", "backup_days"],
             ["exploited_days"],
         ],
-        ["GuestSettings"] = [["guest_agent", "allow_commands", "ask_forges", "applications", "before", "after"], [], ["ask_registries"]],
+        ["GuestSettings"] =
+        [
+            ["guest_agent", "allow_commands", "ask_forges", "applications", "before", "after"], [], ["ask_registries"],
+            ["minimum_age_days"],
+        ],
     };
 
     /// <summary>True for a type that has more fields than in its first release, or may get them.</summary>

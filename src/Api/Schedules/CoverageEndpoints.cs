@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
@@ -24,6 +25,8 @@ namespace NannyOrleans.Api.Schedules;
 /// <summary>The one question about VMs, images and helper scripts. A yes changes guest settings, so it is for administrators.</summary>
 internal static class CoverageEndpoints
 {
+    private static readonly string[] KeptAtNight = ["restart_services", "exclusions", "protection", "timeout_seconds", "wait_seconds"];
+
     public static void MapCoverage(this IEndpointRouteBuilder routes)
     {
         var coverage = routes.MapGroup("/api/coverage").WithTags("Schedules");
@@ -75,7 +78,7 @@ internal static class CoverageEndpoints
             var settings = new Dictionary<string, GuestSettings>();
             var schedules = new List<Schedule>();
             var problem = await JudgeSettings(coverage, groups, grains, settings, errors);
-            foreach (var (before, spec) in ChangeSchedules(coverage))
+            foreach (var (before, spec) in ChangeSchedules(coverage, clock.GetUtcNow()))
             {
                 var schedule = await spec.Read(errors, before, book, groups.Rules, who, grains, sources, clock);
                 if (errors.Count is 0)
@@ -125,8 +128,28 @@ internal static class CoverageEndpoints
     internal static ScheduleSpec WithKernelRemoval(ScheduleSpec spec) =>
         spec with { Options = new(spec.Options ?? []) { [Coverage.OldKernels] = JsonSerializer.SerializeToElement(true) } };
 
-    private static IEnumerable<(Schedule Before, ScheduleSpec After)> ChangeSchedules(Coverage coverage)
+    /// <summary>Creates the schedule that installs security updates every night on the guests of a weekly one.</summary>
+    internal static ScheduleSpec CreateNightly(ScheduleSpec weekly, TimeOnly weeklyTime)
     {
+        var on = JsonSerializer.SerializeToElement(true);
+        var options = (weekly.Options ?? []).Where(option => KeptAtNight.Contains(option.Key, StringComparer.OrdinalIgnoreCase));
+        return weekly with
+        {
+            Name = Coverage.NightlyName,
+            When = $"every day at {weeklyTime.Add(-NightlyRuns.Lead).ToString("HH:mm", CultureInfo.InvariantCulture)}",
+            WindowMinutes = (int)NightlyRuns.Lead.TotalMinutes,
+            DownloadHours = 0,
+            Options = new(options) { ["security_only"] = on, [NightlyRuns.Option] = on },
+        };
+    }
+
+    private static IEnumerable<(Schedule? Before, ScheduleSpec After)> ChangeSchedules(Coverage coverage, DateTimeOffset now)
+    {
+        if (coverage.LackingNightly is { } weekly)
+        {
+            yield return (null, CreateNightly(ScheduleSpec.Of(weekly), weekly.FindTimeOfDay(now)));
+        }
+
         foreach (var (schedule, names) in coverage.SchedulesOfYes())
         {
             yield return (schedule, WithSources(ScheduleSpec.Of(schedule), names));
@@ -173,11 +196,13 @@ internal static class CoverageEndpoints
         {
             var detail = schedule.Action switch
             {
+                _ when schedule.IsNightly => $"options.{NightlyRuns.Option}: true",
                 ScheduleAction.Reboot => $"options.{OldCodeRestarts.ServerOption}: true",
                 ScheduleAction.Campaign => $"options.{Coverage.OldKernels}: true",
                 _ => $"options.sources: {string.Join(", ", schedule.Patch.SourceNames())}",
             };
-            if (await writes.Store("replace-schedule", schedule.Name, detail, () => grains.Book().Put(schedule)) is { } refused)
+            var action = schedule.IsNightly ? "create-schedule" : "replace-schedule";
+            if (await writes.Store(action, schedule.Name, detail, () => grains.Book().Put(schedule)) is { } refused)
             {
                 return refused;
             }
@@ -207,7 +232,8 @@ internal static class CoverageEndpoints
         return new(coverage.Found, coverage.IsOpen, [.. coverage.Allows()], schedules, coverage.AgentsWithoutCommands())
         {
             HasAgreed = book.Answers?.Any(answer =>
-                answer.Value && answer.Key is not (OldCodeRestarts.ServerOption or Coverage.Revert or Coverage.OldKernels)) is true,
+                answer.Value
+                && answer.Key is not (OldCodeRestarts.ServerOption or Coverage.Revert or Coverage.OldKernels or NightlyRuns.Option)) is true,
             Watching = [.. watching.Select(member => member.Name).Order(StringComparer.Ordinal)],
             WaysBack = WaysBack.Of(fleet, ProtectionScopes.TurnedOn(groups.Protections), askedFor: _ => null),
         };

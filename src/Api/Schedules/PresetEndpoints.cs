@@ -92,6 +92,11 @@ internal static class PresetEndpoints
 
         var guests = new ScheduleSpec { Name = Guests, Action = "patch-guests", When = "every Sunday at 03:00", Options = options };
         yield return sources.Length > 1 ? CoverageEndpoints.WithSources(guests, sources) : guests;
+        if (request.NightlySecurity is true)
+        {
+            yield return CoverageEndpoints.CreateNightly(guests, new TimeOnly(3, 0));
+        }
+
         var hosts = new ScheduleSpec { Name = "hosts", Action = "campaign", When = "first Saturday at 03:00", ApprovalHours = 18 };
         yield return request.RemoveOldKernels is true ? CoverageEndpoints.WithKernelRemoval(hosts) : hosts;
         if (request.RestartGuests is true)

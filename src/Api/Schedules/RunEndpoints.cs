@@ -5,6 +5,7 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;
@@ -37,6 +38,9 @@ internal static class RunEndpoints
             .WithSummary("Approve a run's plan: exactly what it lists is installed in the window.");
         runs.MapPost("/{id}/reject", Reject).Needs(Powers.Approve).WithName("RejectRun")
             .WithSummary("Reject a run's plan, or take an approval back: the window is skipped.");
+        routes.MapGet("/api/last-report", GetLastReport).WithTags("Schedules").Needs(Powers.View).WithName("GetLastReport")
+            .WithSummary("Get the report of the last night that changed something, or of a recent one that has left a machine down.");
+
         var pause = routes.MapGroup("/api/pause").WithTags("Schedules");
         pause.MapGet("/", GetPause).Needs(Powers.View).WithName("GetPause")
             .WithSummary("Say whether all schedules are paused, and by whom.");
@@ -87,7 +91,15 @@ internal static class RunEndpoints
             return problem!;
         }
 
-        return TypedResults.Ok(new RunView(RunSummary.Of(run), RunTargetView.AllOf(run)) { CheckResults = run.CheckResults });
+        var report = run.Status switch
+        {
+            RunStatus.Starting or RunStatus.Planning => null,
+            RunStatus.AwaitingApproval or RunStatus.Ready or RunStatus.Rejected => PlanReport.Build(run),
+            _ when run.Schedule.Action is ScheduleAction.Check => null,
+            _ => (await grains.ReadResults(who.Sight)).Build([run]),
+        };
+        var view = new RunView(RunSummary.Of(run), RunTargetView.AllOf(run)) { Report = report, CheckResults = run.CheckResults };
+        return TypedResults.Ok(view);
     }
 
     internal static async Task<Results<Ok<RunPlanView>, ValidationProblem, ProblemHttpResult>> GetPlan(
@@ -132,10 +144,13 @@ internal static class RunEndpoints
                 .Select(item => new PlannedPackage(item.Name, item.Installed, PlannedPackage.Unknown, false) { Origin = item.Origin });
             return unknown with
             {
-                Packages = [.. packages, .. unversioned],
+                Packages = [.. packages.Concat(unversioned).Select(item => item with { ReleaseNotes = FindNotes(item) })],
                 Removed = findings.Removed,
                 Obstacles = check.AllObstacles.Any() ? [.. check.AllObstacles] : null,
             };
+
+            string? FindNotes(PlannedPackage item) =>
+                ReleaseNotes.FindAddress(check.Repositories?.GetValueOrDefault(item.Name), item.Origin);
         }
     }
 
@@ -179,6 +194,37 @@ internal static class RunEndpoints
         }
 
         return Accepted(name, await grains.RunsOf(run.Schedule).Answer(run.Id, isApproved: false, who.Name));
+    }
+
+    internal static async Task<Ok<LastReportView>> GetLastReport(Requester who, IGrainFactory grains, Previews previews, TimeProvider clock)
+    {
+        const int NightsSearched = 7;
+        var now = clock.GetUtcNow();
+        var book = await grains.Book().Get();
+        var visible = await previews.NamesFor(who.Rights, book);
+        var schedules = book.Schedules.Where(schedule => visible.Contains(schedule.Name));
+        var recent = await grains.ReadRecentRuns(schedules, DateTimeOffset.MinValue);
+        var nights = Night.Group(recent.Where(entry => entry.Run.EndedAt is not null), now);
+        var candidates = nights.Where(night => night.HasEvents).TakeLast(NightsSearched).Reverse().Concat(nights.TakeLast(1));
+        var results = nights is [] ? null : await grains.ReadResults(who.Sight);
+        RunReport? newest = null;
+        foreach (var night in candidates)
+        {
+            var runs = (await grains.ReadRuns(night)).Select(run => who.Sees(run.Schedule) ? run : ScheduleSight.Of(run, who.Sight));
+            if (runs.OfType<ScheduleRun>().ToArray() is not [_, ..] seen)
+            {
+                continue;
+            }
+
+            // Later runs skip a machine that is down, so the night that broke it is the last one that worked on it.
+            newest ??= results!.Build(seen);
+            if (!results!.HasDown || results.HasLeftDown(seen))
+            {
+                return TypedResults.Ok(new LastReportView(results.Build(seen)));
+            }
+        }
+
+        return TypedResults.Ok(new LastReportView(newest));
     }
 
     internal static async Task<Ok<PauseView>> GetPause(IGrainFactory grains)

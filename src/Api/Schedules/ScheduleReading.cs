@@ -116,6 +116,11 @@ internal static class ScheduleReading
             return unknownOption;
         }
 
+        if (schedule.IsNightly && (await grains.RefusedByOlderRelease("The option nightly")).ToResult() is { } unknownNightly)
+        {
+            return unknownNightly;
+        }
+
         Judged<ScheduleBook> judged = book.With(schedule);
         return judged with { Warnings = [.. ScheduleChecks.Doubts(schedule, await grains.NodesOf(schedule))] };
     }

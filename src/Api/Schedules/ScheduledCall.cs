@@ -62,8 +62,19 @@ internal static class ScheduledCall
             return Reboot(schedule);
         }
 
+        var options = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(schedule.Options)!;
+        if (schedule.Action is ScheduleAction.PatchGuests && options.Remove(NightlyRuns.Option, out var nightly))
+        {
+            if (nightly.ValueKind is not (JsonValueKind.Null or JsonValueKind.True or JsonValueKind.False))
+            {
+                return (schedule, new Dictionary<string, string[]> { [NightlyRuns.Option] = ["It must be true or false."] });
+            }
+
+            schedule = schedule with { Patch = schedule.Patch with { IsNightly = nightly.ValueKind is JsonValueKind.True } };
+        }
+
         var mode = schedule.Action is ScheduleAction.Check ? "dry-run" : "apply";
-        var patch = JsonBody<PatchRequest>.Parse(schedule.Options) with { AgentId = "each", Mode = mode };
+        var patch = JsonBody<PatchRequest>.Parse(JsonSerializer.Serialize(options)) with { AgentId = "each", Mode = mode };
         return Patch(schedule, sources, patch);
     }
 
@@ -80,7 +91,7 @@ internal static class ScheduledCall
             return (schedule, errors);
         }
 
-        var order = request.Resolved(sources).Order(schedule.Patch.RequestedBy, null, null);
+        var order = request.Resolved(sources).Order(schedule.Patch.RequestedBy, null, null) with { IsNightly = schedule.IsNightly };
         return (schedule with { Patch = order, Options = WithSources(schedule.Options, request, order) }, errors);
     }
 

@@ -38,6 +38,9 @@ public sealed record AgentChanges : IAudited
     /// <summary>Whether the packages of a container are updated although it was made from an image: true or false.</summary>
     public JsonElement UpdateImage { get; init; }
 
+    /// <summary><c>automatic</c>, <c>report-only</c> or <c>ignored</c>. Null means automatic.</summary>
+    public JsonElement UpdatePolicy { get; init; }
+
     /// <summary>The change this is, with the agent as it was typed, or what is wrong with each field.</summary>
     internal (AnnotationChange? Change, string? Agent, IReadOnlyDictionary<string, string[]> Errors) Read()
     {
@@ -93,15 +96,27 @@ public sealed record AgentChanges : IAudited
             JsonValueKind.True or JsonValueKind.False => new(UpdateImage.GetBoolean()),
             _ => Wrong<Change<bool?>>("update_image", "It must be true, false or null."),
         };
+        var policy = UpdatePolicy.ValueKind switch
+        {
+            JsonValueKind.Null => Domain.Guests.UpdatePolicy.Automatic,
+            JsonValueKind.String => UpdatePolicies.Parse(Text(UpdatePolicy)),
+            _ => null,
+        };
+        if (policy is null && UpdatePolicy.ValueKind is not JsonValueKind.Undefined)
+        {
+            errors["update_policy"] = [UpdatePolicies.Choices];
+        }
+
         var change = new AnnotationChange(family, tags, notes, inside.Unlinked)
         {
             AgentlessVm = agentless,
             PaidSupportUntil = paidUntil,
             UpdateImage = updateImage,
+            Policy = policy,
         };
         if (errors.Count is 0 && inside.Agent is null && change == new AnnotationChange(null, null, null, null))
         {
-            const string Fields = "platform_family, tags, notes, vm_agent, agentless_vm, paid_support_until and update_image";
+            const string Fields = "platform_family, tags, notes, vm_agent, agentless_vm, paid_support_until, update_image and update_policy";
             errors["body"] = [$"It changes nothing; it can have {Fields}."];
         }
 

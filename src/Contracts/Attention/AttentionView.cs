@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Contracts.Attention;
 
@@ -10,6 +11,25 @@ namespace NannyOrleans.Contracts.Attention;
 /// <param name="Problem">Names the data that could not be read, so that items may be missing; null when everything was read.</param>
 public sealed record AttentionView(IReadOnlyList<Need> Items, int Count, int OpenAlerts, AlertSearchStatus? Search, string? Problem)
 {
+    /// <summary>The work that is pending; null when it could not be read.</summary>
+    public PendingWork? Pending { get; init; }
+
+    /// <summary>The answer to "do I need to do anything?".</summary>
+    public string Headline => this switch
+    {
+        _ when Down is [var only] => $"{only} is down",
+        _ when Down.Length > 1 => $"{Down.Length} machines are down",
+        { Count: > 0 } => $"{Wording.Count(Count, "thing needs", "things need")} your attention",
+        { IsComplete: false } or { Pending: null } => "It is not known yet whether anything needs attention",
+        { Pending.Unscheduled: > 0 and var machines } =>
+            $"{Wording.Count(machines, "machine needs", "machines need")} updates or a reboot that no schedule covers",
+        { Pending.NotChecked: > 0 and var machines } => $"{Wording.Count(machines, "machine has", "machines have")} not been checked",
+        { Pending.IsPartial: true } => "No alert needs attention",
+        _ => "Nothing needs attention",
+    };
+
+    private string[] Down => [.. Items.Where(item => item is { Rank: NeedRank.Unhealthy, NeedsDecision: true }).Select(item => item.Who)];
+
     /// <summary>True when an empty list means that nothing needs attention.</summary>
     public bool IsComplete => Problem is null && Search is { SucceededAt: not null, Problem: null };
 }

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Contracts.Campaigns;
@@ -38,6 +39,10 @@ public sealed record CampaignView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HeldHost? HeldHost { get; init; }
 
+    /// <summary>The cluster's votes when the campaign last saw them change; absent before it has seen any.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public VotesView? Votes { get; init; }
+
     /// <summary>What the request that this answers has not done, such as that it changed nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Notice { get; init; }
@@ -49,6 +54,7 @@ public sealed record CampaignView(
     {
         CephOsds = campaign.CephOsds,
         Harm = campaign.Harm,
+        Votes = campaign.Votes,
         HeldHost = HeldHost.Of(campaign),
         HaltedAt = GuestSkips.HaltedAt(campaign),
         HaltedHost = campaign is { Status: CampaignStatus.Halted, Current: { } node } ? new(node.Node, HostSkips.Obstacle(campaign)) : null,

@@ -10,6 +10,9 @@ public sealed record PresetRequest(string? TimeZone = null) : IAudited
     /// <summary>With <c>restart_guests</c>: true to also reboot the guest that the server runs in, after all others.</summary>
     public bool? RebootServer { get; init; }
 
+    /// <summary>True for another schedule, which installs the guests' security updates every night.</summary>
+    public bool? NightlySecurity { get; init; }
+
     /// <summary>True to turn protection on: a snapshot, or else a backup, for each guest whose method nobody has chosen.</summary>
     public bool? Protect { get; init; }
 

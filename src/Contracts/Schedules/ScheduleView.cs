@@ -61,10 +61,18 @@ public sealed record ScheduleView(
 /// <param name="Targets">Its targets.</param>
 public sealed record RunView(RunSummary Run, IReadOnlyList<RunTargetView> Targets)
 {
+    /// <summary>Its plan until it starts, and then its report; absent while it has neither.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RunReport? Report { get; init; }
+
     /// <summary>The guests that the health checks after the run have found broken or have repaired; absent when there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<RunCheckResult>? CheckResults { get; init; }
 }
+
+/// <summary>The report that the Overview shows.</summary>
+/// <param name="Report">The report; null before the first run.</param>
+public sealed record LastReportView(RunReport? Report);
 
 /// <summary>A page of a run's plan.</summary>
 /// <param name="Total">The number of machines that the plan is for. A machine is there once for each of its sources.</param>
@@ -102,6 +110,10 @@ public sealed record PlannedPackage(string Name, string? From, string To, bool S
     /// <summary>The image with its tag, or the address of a helper script; absent for a package.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Origin { get; init; }
+
+    /// <summary>The address of the release notes of an image or application; absent if none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ReleaseNotes { get; init; }
 }
 
 /// <summary>One machine of a run, or one source of it.</summary>

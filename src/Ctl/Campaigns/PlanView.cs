@@ -36,7 +36,11 @@ internal sealed class PlanView
     private void AddHead(CampaignPlan plan)
     {
         var votes = plan.Votes is { Online: { } online } known ? $"{online} of {known.Expected} votes, {known.Quorum} needed" : "not known";
-        Add(0, $"{Wording.Count(plan.Nodes.Count, "host")}, one after the other. Quorum: {votes}.");
+        if (plan is not { Nodes.Count: 1, Votes.Expected: 1 })
+        {
+            Add(0, $"{Wording.Count(plan.Nodes.Count, "host")}, one after the other. Quorum: {votes}.");
+        }
+
         if (plan.Order.Mode is PatchMode.DryRun)
         {
             Add(0, "It only checks for updates. To install them, use --mode apply.");

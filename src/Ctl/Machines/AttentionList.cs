@@ -1,5 +1,6 @@
 using NannyOrleans.Contracts.Attention;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Machines;
 
@@ -17,6 +18,15 @@ internal static class AttentionList
         {
             listing.Say("Failures are not listed here, because the server is older than nannyctl. To see them: nannyctl alerts");
             return;
+        }
+
+        if (attention.Pending is { } pending)
+        {
+            listing.Say($"{attention.Headline}.");
+            foreach (var window in pending.Scheduled.Values.CountBy(work => work.At).OrderBy(window => window.Key))
+            {
+                listing.Say($"Scheduled for {Times.Exact(window.Key, TimeForm.Minute)}: {Wording.Count(window.Value, "machine")}");
+            }
         }
 
         var items = attention.Items.Where(item => item.NeedsDecision).ToArray();

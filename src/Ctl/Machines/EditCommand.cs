@@ -33,13 +33,15 @@ internal static class EditCommand
         var notes = Text("--notes", "TEXT", "Notes for others to read. 'none' removes them.");
         var family = Text("--family", "FAMILY", "Update it as this family, such as debian. 'none' detects it again.");
         var vmAgent = Text("--vm-agent", "AGENT", "The agent inside this VM, by name or id. 'none' removes the link.");
+        var policy = Text("--policy", "POLICY", "Its update policy: automatic, report-only or ignored.");
+        policy.CompletionSources.Add("automatic", "report-only", "ignored");
         var agentless = new Option<bool>("--agentless")
         {
             Description = "An older way to update this VM through its QEMU guest agent. Use: nannyctl guest-agent allow",
         };
-        var command = new Command("edit", "Change a machine's tags, notes, paid support, or how it is updated.")
+        var command = new Command("edit", "Change a machine's update policy, tags, notes or paid support.")
         {
-            machine, tags, paidUntil, updateImage, agentless, notes, family, vmAgent,
+            machine, policy, tags, paidUntil, updateImage, agentless, notes, family, vmAgent,
         };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
@@ -49,6 +51,7 @@ internal static class EditCommand
                 (changes => changes.Notes, "Notes", notes),
                 (changes => changes.PlatformFamily, "Family", family),
                 (changes => changes.VmAgent, "Agent", vmAgent),
+                (changes => changes.UpdatePolicy, "Update policy", policy),
             ];
             if (parsed.GetValue(paidUntil) is { } day)
             {
@@ -89,6 +92,7 @@ internal static class EditCommand
             if (server.HasSaidNotice)
             {
                 body.Remove(changes => changes.AgentlessVm); // the guest settings overrule it
+                body.Remove(changes => changes.UpdatePolicy); // or a tag does
             }
 
             foreach (var sentence in Changes(name, body))

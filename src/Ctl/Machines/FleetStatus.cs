@@ -22,6 +22,9 @@ internal sealed record FleetStatus(
     /// <summary>Containers that were made from images, and are left alone.</summary>
     public long Images { get; init; }
 
+    /// <summary>Machines whose update policy is <c>ignored</c>.</summary>
+    public int Ignored { get; init; }
+
     /// <summary>Machines by their verdict; null from a server that has none.</summary>
     public VerdictCounts? Verdicts { get; init; }
 
@@ -84,6 +87,7 @@ internal sealed record FleetStatus(
             [.. restartNeeded.Select(machine => machine.Name)], [.. silent.Select(machine => machine.Name)])
         {
             Images = counts.Images,
+            Ignored = summary.Value.Tally?.Ignored ?? 0,
             MachinesNotChecked = (long?)summary[whole => whole.NotChecked],
             NotLookedAt = summary.Texts(whole => whole.NotLookedAt),
         };

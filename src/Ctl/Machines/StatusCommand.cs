@@ -131,12 +131,8 @@ internal static class StatusCommand
         Some("Images or applications not checked: ", status.ApplicationsUnknown);
         Some("Restart needed: ", status.RestartNeeded);
         Some("Old code still runs: ", status.OldCode);
-        Some("VMs without an agent: ", status.WithoutAgent is 0 ? [] : [$"{status.WithoutAgent}"]);
-        if (status.WithoutAgent > 0)
-        {
-            listing.Say("  Install the agent in a Linux VM, or allow QEMU guest agents: nannyctl guest-agent allow checks --all");
-        }
-
+        Some("Unsupported VMs: ", status.WithoutAgent is 0 ? [] : [$"{status.WithoutAgent}"]);
+        Some("Ignored machines: ", status.Ignored is 0 ? [] : [$"{status.Ignored}"]);
         Some("Containers from images, not updated: ", status.Images is 0 ? [] : [$"{status.Images}"]);
         if (WatchOnlyLine.Of(status.WatchOnly) is { } watchOnly)
         {

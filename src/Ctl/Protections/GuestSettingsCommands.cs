@@ -21,7 +21,7 @@ internal static class GuestSettingsCommands
     /// <summary>Adds those below <c>nannyctl applications</c>.</summary>
     public static Command AddTo(Command applications)
     {
-        Array.ForEach([Allow(), Deny(), Add(), Remove(), Forges(), Registries()], applications.Subcommands.Add);
+        Array.ForEach([Allow(), Deny(), Add(), Remove(), Forges(), Registries(), MinimumAge()], applications.Subcommands.Add);
         return applications;
     }
 
@@ -149,6 +149,20 @@ internal static class GuestSettingsCommands
                 return scope.Save($"Registries are not asked for {scope.Name}. Images there are not updated, and show as not checked.");
             },
             state);
+    }
+
+    private static Command MinimumAge()
+    {
+        var days = new Argument<int>("DAYS") { Description = "0 to 90. With 0, they are installed in the next run.", HelpName = "DAYS" };
+        return GuestScope.Command(
+            "minimum-age", "Make schedules wait for new images and applications. Example: nannyctl applications minimum-age 3 --all",
+            scope =>
+            {
+                var wait = scope.Call.Parsed.GetRequiredValue(days);
+                scope.Spec[settings => settings.MinimumAgeDays] = wait;
+                return scope.Save($"For {scope.Name}, schedules wait {Wording.Count(wait, "day")} before they install a new version.");
+            },
+            days);
     }
 
     private static bool IsOn(GuestScope scope, Argument<string> state, string command)

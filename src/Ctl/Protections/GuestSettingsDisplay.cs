@@ -19,6 +19,7 @@ internal static class GuestSettingsDisplay
         (FieldPath.NameOf(nameof(GuestSettings.AllowCommands)), "false"),
         (FieldPath.NameOf(nameof(GuestSettings.AskForges)), "false"),
         (FieldPath.NameOf(nameof(GuestSettings.AskRegistries)), "true"),
+        (FieldPath.NameOf(nameof(GuestSettings.MinimumAgeDays)), "0"),
     ];
 
     // A list has no commands: they may have passwords in them.
@@ -49,7 +50,7 @@ internal static class GuestSettingsDisplay
 
     private static Command Reset()
     {
-        const string Fields = "guest-agent, allow-commands, ask-forges or ask-registries";
+        const string Fields = "guest-agent, allow-commands, ask-forges, ask-registries or minimum-age-days";
         var only = new Option<string?>("--only") { Description = $"Only {Fields}.", HelpName = "FIELD" };
         only.CompletionSources.Add([.. Switches.Select(one => one.Field.Replace('_', '-'))]);
         return GuestScope.Command(

@@ -11,6 +11,11 @@ internal static class RunPlan
 {
     public static async Task Print(Invocation call, RunView run)
     {
+        if (run.Report is { } plan)
+        {
+            ReportCommand.Print(call, plan);
+        }
+
         foreach (var target in run.Targets.Where(target => target.Status is TargetStatus.Waiting))
         {
             foreach (var line in await LinesOf(call, target))

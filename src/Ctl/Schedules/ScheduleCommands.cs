@@ -113,6 +113,8 @@ internal static class ScheduleCommands
         var sources = fields.List("--source", PatchOptions.SourceHelp,
             "SOURCE", nameof(ScheduleSpec.Options), nameof(PatchRequest.Sources));
         fields.Flag("--security", "Only security updates.", true, nameof(ScheduleSpec.Options), nameof(PatchRequest.SecurityOnly));
+        fields.Flag("--nightly", "For runs between weekly ones: keep their restore points, and reuse their backups.",
+            true, nameof(ScheduleSpec.Options), NightlyRuns.Option);
         fields.Flag("--exploited", "Only fixes of vulnerabilities that are known to be exploited.",
             true, nameof(ScheduleSpec.Options), nameof(Domain.Operations.PatchOptions.ExploitedOnly));
         fields.Flag("--restart-services", "Restart the services that run old code; not on hosts.",
@@ -177,6 +179,8 @@ internal static class ScheduleCommands
             true, nameof(PresetRequest.RestartGuests));
         fields.Flag("--reboot-server", "With --restart-guests: also reboot the guest that the server runs in, after all others.",
             true, nameof(PresetRequest.RebootServer));
+        fields.Flag("--nightly-security", "Install the guests' security updates every night at 1.",
+            true, nameof(PresetRequest.NightlySecurity));
         fields.Flag("--protect", "Turn protection on: a snapshot, or else a backup, before each update of a guest.",
             true, nameof(PresetRequest.Protect));
         fields.Flag("--remove-old-kernels", "Have the schedule for hosts remove the kernels that apt no longer needs.",
@@ -186,11 +190,12 @@ internal static class ScheduleCommands
         {
             var request = new Body<PresetRequest>(fields.Read(call.Parsed));
             var restarts = (bool?)request[preset => preset.RestartGuests] is true ? " Guests with old code restart from 4 on." : null;
+            var nightly = (bool?)request[preset => preset.NightlySecurity] is true ? " Security updates every night at 1." : null;
             var before = await call.List<ScheduleView>(Schedules.Path);
             string[] names = restarts is null ? ["guests", "hosts"] : ["guests", "hosts", "restarts"];
             var wasThere = before.Any(row => names.Contains(row.Value.Name));
             await call.Server.PostForList<ScheduleView>("api/presets/homelab", fields.Read(call.Parsed), call.Cancellation);
-            return wasThere ? "nannyctl schedule list shows the schedules." : $"Set up: {Homelab}{restarts}";
+            return wasThere ? "nannyctl schedule list shows the schedules." : $"Set up: {Homelab}{restarts}{nightly}";
         }));
     }
 
@@ -239,14 +244,13 @@ internal static class ScheduleCommands
                 var summary = run.Value.Run;
                 listing.Say($"{name}, {listing.When(summary.Start)}: {run.Text(view => view.Run.Status)}, {summary.Text}");
                 listing.Write(Machines, run.Each(view => view.Targets), "No machines.");
-                foreach (var check in run.Value.CheckResults ?? [])
-                {
-                    listing.Say($"{check.Name}: {check.Text}");
-                }
-
                 if (listing.IsTable && summary.Status is RunStatus.AwaitingApproval)
                 {
                     await RunPlan.Print(call, run.Value);
+                }
+                else if (listing.IsTable && run.Value.Report is { Lines: [_, ..] } report)
+                {
+                    ReportCommand.Print(call, report);
                 }
             }
 

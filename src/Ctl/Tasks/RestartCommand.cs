@@ -47,6 +47,7 @@ internal static class RestartCommand
         {
             reason, force, services, wait, Consent.Yes, Listing.Option,
         });
+        command.Aliases.Add("reboot");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             if (parsed.GetValue(services) && parsed.GetValue(force))

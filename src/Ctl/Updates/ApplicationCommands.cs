@@ -31,6 +31,8 @@ internal static class ApplicationCommands
         new("newer_tag", row => row.NewerTag!.Tag) { IsInTable = false },
         new("tag_file", row => row.NewerTag!.File) { IsInTable = false },
         new("tag_line", row => row.NewerTag!.Line) { IsInTable = false },
+        new("due_at", row => row.DueAt) { IsInTable = false },
+        new("release_notes", row => row.ReleaseNotes) { IsInTable = false },
     ];
 
     public static Command Build()

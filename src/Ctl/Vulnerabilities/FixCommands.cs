@@ -18,15 +18,18 @@ internal sealed partial class FixCommands(IReadOnlyList<Answer<GuestRow>> fleet)
     public static async Task<FixCommands> Read(NannyServer server, CancellationToken cancellation) =>
         new(await server.List<GuestRow>("api/agents?fields=id,name,vm_agent", cancellation));
 
-    /// <summary>The command that updates some packages, and what they need.</summary>
-    public string Install(IEnumerable<MachineName> machines, IEnumerable<string> packages) =>
-        $"nannyctl install {Named(machines)} {string.Join(' ', packages.Distinct().Select(package => $"--only {Word(package)}"))}";
+    /// <summary>The command that updates some packages, and restarts the services that use them unless the machines are nodes.</summary>
+    public string Install(IReadOnlyCollection<MachineName> machines, IEnumerable<string> packages)
+    {
+        var only = string.Join(' ', packages.Distinct().Select(package => $"--only {Word(package)}"));
+        return $"nannyctl install {Named(machines)} {only}{(machines.All(machine => machine.IsHost) ? null : " --restart-services")}";
+    }
 
     /// <summary>The command that installs all updates.</summary>
     public string InstallAll(IEnumerable<MachineName> machines) => $"nannyctl install {Named(machines)}";
 
     /// <summary>The command that restarts machines.</summary>
-    public string Restart(IEnumerable<MachineName> machines) => $"nannyctl restart {Named(machines)}";
+    public string Restart(IEnumerable<MachineName> machines) => $"nannyctl reboot {Named(machines)}";
 
     private static string Word(string text) =>
         PlainWord().IsMatch(text) ? text : $"'{Safe.Line(text).Replace("'", @"'\''", StringComparison.Ordinal)}'";

@@ -1,4 +1,5 @@
 using System.Globalization;
+using NannyOrleans.Domain.Guests;
 
 namespace NannyOrleans.Domain.Agents;
 
@@ -74,6 +75,7 @@ internal sealed record AgentField(FieldKind Kind, Func<AgentRow, object?> Read)
         ["update_failure"] = Text(row => row.UpdateFailure?.Code),
         ["reboot_required"] = new(FieldKind.Flag, row => row.RebootRequired),
         ["watch_only"] = new(FieldKind.Flag, row => row.WatchOnly),
+        ["update_policy"] = Text(row => row.UpdatePolicy.Spell()),
         ["verdict"] = Text(row => row.Verdict),
         ["packages_state"] = Text(row => row.PackagesState),
         ["restart_state"] = Text(row => row.RestartState),

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
 
 namespace NannyOrleans.Domain.Agents;
@@ -195,6 +196,21 @@ public abstract record AgentRow
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WatchOnly { get; init; }
 
+    /// <summary>Its update policy, as restricted by its tags.</summary>
+    public UpdatePolicy UpdatePolicy { get; init; }
+
+    /// <summary>How many of the pending updates no installation would bring, because they are held or kept back.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int HeldUpdates { get; init; }
+
+    /// <summary>When its newer images and applications have all reached the minimum age; absent without one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? OtherUpdatesDueAt { get; init; }
+
+    /// <summary>When schedules will have done all that it needs; absent if it needs nothing, or more than they do.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ScheduledWork? Scheduled { get; init; }
+
     /// <summary>Tags, Proxmox's and a person's.</summary>
     public IReadOnlyList<string> Tags { get; init; } = [];
 
@@ -298,6 +314,9 @@ public abstract record AgentRow
             PaidSupportUntil = node.PaidSupportUntil,
             NewConfigFiles = node.Patches?.NewConfigFiles,
             WatchOnly = node.WatchesOnly,
+            UpdatePolicy = UpdatePolicies.Stricter(row.UpdatePolicy, node.Policy),
+            HeldUpdates = node.Patches?.Held ?? 0,
+            OtherUpdatesDueAt = MinimumAge.FindLastDue(node.Updates, node.Access?.MinimumAgeDays),
             Tags = node.Tags,
             Notes = node.Notes,
         });

@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Releases;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Inventories;
 
@@ -111,6 +112,9 @@ public sealed record GuestRow : AgentRow
             ProxmoxParentHost = node.Agent?.Value,
             VmAgent = guest.Agent?.Value,
             WatchOnly = node.WatchesOnly && guest.Agent is null,
+            UpdatePolicy = guest.Policy,
+            HeldUpdates = guest.Patches?.Held ?? 0,
+            OtherUpdatesDueAt = MinimumAge.FindLastDue(guest.Updates, guest.Access?.MinimumAgeDays),
             ReplacedBy = guest.ReplacedBy?.ToString(),
             AgentlessVm = guest.Type is GuestType.Qemu ? GuestAgents.UseOf(guest) is GuestAgentUse.Updates : null,
             GuestAgent = guest.Type is GuestType.Qemu ? GuestAgents.UseOf(guest).ToString().ToLowerInvariant() : null,

@@ -15,6 +15,10 @@ public sealed record HostRow : AgentRow
     [JsonPropertyOrder(-11)]
     public int? GuestCount { get; init; }
 
+    /// <summary>True for a node that is in no cluster; absent otherwise, and while that is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsStandalone { get; init; }
+
     /// <summary>Containers that run; null when not known.</summary>
     public int? RunningContainers { get; init; }
 
@@ -66,6 +70,7 @@ public sealed record HostRow : AgentRow
                 KernelNewest = host?.KernelNewest,
                 Load1 = metrics?.Load?.One,
                 RepositoryProblems = host?.RepositoryProblems,
+                IsStandalone = node.IsStandalone,
                 Problems = node.Problems,
             },
             node);

@@ -52,6 +52,7 @@ public sealed record MachineRow : AgentRow
                 ProxmoxVm = machine.Vm?.Guest,
                 ProxmoxParentHost = machine.Vm?.ParentHost?.Value,
                 Status = Spell(node.Status),
+                UpdatePolicy = machine.Vm?.Policy ?? default,
                 AgentVersion = node.AgentVersion,
                 Kernel = host?.KernelRunning,
                 Load1 = metrics?.Load?.One,

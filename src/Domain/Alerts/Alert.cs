@@ -85,12 +85,17 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
     /// <summary>When.</summary>
     public DateTimeOffset? SeenAt { get; init; }
 
+    /// <summary>True when a machine may be down, so that its notification does not wait for a report.</summary>
+    [JsonIgnore]
+    public bool IsOutage => Code is JobCode.ProbeFailed or JobCode.WorseAfterRun or JobCode.WorseAfterRestart or "rollback-failed"
+        or "revert-failed" or "service-failed" or "unhealthy" or "command-after-failed" || (Kind is "task-failed" && Code is "timeout");
+
     /// <summary>What to do about it.</summary>
     public string Cure => this switch
     {
         { Code: null } => AlertKind.Of(Kind).Cure,
         _ when UndoneAlerts.HoldsUpgrade(this) => UpgradeRepairs.TryAgain,
-        _ when UndoneAlerts.HasHolds(this) => "Each is released when a newer version appears, or when you release the hold.",
+        _ when UndoneAlerts.HasHolds(this) => "Nothing has to be done. A held update is tried again when a newer version appears.",
         { Code: JobCode.RolledBack } => "Find the cause. Then install the update again.",
         _ => FailureAdvice.Of(Code).Cure,
     };

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
@@ -29,6 +30,11 @@ public sealed record FailedTask(
     {
         var isInstallation = ended.Mode is PatchMode.Apply;
         if (!ended.Work.ChangesMachine() || ended is not { Failure: { } failure, Status: not OperationStatus.Cancelled })
+        {
+            return null;
+        }
+
+        if (failure.Code is UpdatePolicies.RefusalCode)
         {
             return null;
         }

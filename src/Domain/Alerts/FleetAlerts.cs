@@ -84,6 +84,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     public bool CannotResolve(Alert alert) => alert.Kind switch
     {
         AlertKind.PatchFailed when !Machines.ContainsKey(alert.Machine!) => IsPartial,
+        AlertKind.PatchFailed when Machines[alert.Machine!].IsIgnored => false,
         AlertKind.PatchFailed when alert.Code is JobCode.ProbeFailed or JobCode.WorseAfterRun => IsStillWorse(alert),
         AlertKind.PatchFailed => !IsWellAgain(alert),
         "overdue" or "unchecked" when IsPartial => true,
@@ -191,7 +192,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     /// <summary>The machines that an update has made worse. Each has the key of that update's failure, so it is one alert.</summary>
     public IEnumerable<Alert> OfWorse()
     {
-        foreach (var (machine, updates) in Ledgers.Where(ledger => Machines.ContainsKey(ledger.Key)))
+        foreach (var (machine, updates) in Ledgers.Where(ledger => Machines.GetValueOrDefault(ledger.Key) is { IsIgnored: false }))
         {
             foreach (var summary in updates.All)
             {
@@ -421,7 +422,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
             yield return alert with
             {
                 Key = $"{alert.Key}/{alike.Key}",
-                Text = $"{alert.Text} on {Digest.Some(names)}",
+                Text = $"{alert.Text} on {Wording.FirstOf(names, 5)}",
                 Page = $"/compliance?cluster={cluster.Id}",
                 Groups = alike.First().Groups,
                 Count = alert.Kind is "unchecked" ? null : names.Length,

@@ -1,9 +1,7 @@
-using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -19,9 +17,6 @@ public sealed class ScheduledCures(
 {
     // A job that has stood in the way so often is unlikely to end.
     private const int RestartWindows = 3;
-
-    // Two first Saturdays may be five weeks apart. A rarer schedule is no reason to keep quiet.
-    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(37);
 
     // A search may see old code only after the run that it has brought about.
     private static readonly TimeSpan SeenWithin = TimeSpan.FromMinutes(15);
@@ -39,7 +34,7 @@ public sealed class ScheduledCures(
         }
 
         // What appears after a plan was made is not in it.
-        return Working.Any(schedule => InstallsAll(schedule, updates.Security) && Chooses(schedule, updates.Machine)
+        return Working.Any(schedule => schedule.InstallsAll(updates.Security) && Chooses(schedule, updates.Machine)
             && HasWindowLeft(schedule, updates.Since + schedule.ApprovalLead.GetValueOrDefault(), windows: 1));
     }
 
@@ -51,7 +46,7 @@ public sealed class ScheduledCures(
             return false;
         }
 
-        return Working.Any(schedule => Restarts(schedule, machine) && Chooses(schedule, machine.Id)
+        return Working.Any(schedule => schedule.Restarts(machine.Facets?.Restart) && Chooses(schedule, machine.Id)
             && HasWindowLeft(schedule, since, schedule.RestartsOldCode ? RestartWindows : 1)
             && (LastTry(schedule, machine) is not { Status: not TargetStatus.Succeeded } tried || OldCodeRestarts.IsPostponed(tried)));
     }
@@ -59,23 +54,6 @@ public sealed class ScheduledCures(
     /// <summary>Says what only a person can do for a machine with old code, as a restart has found it there; null for nothing.</summary>
     public string? LeftToPerson(RosterMachine machine) => Working.Select(schedule => LastTry(schedule, machine)?.Reason)
         .FirstOrDefault(reason => reason?.Code is JobCode.RestartNeedsPerson)?.Message;
-
-    // A ring may never test an update, and the others leave updates out.
-    private static bool InstallsAll(Schedule schedule, bool isForSecurity) =>
-        schedule is { Installs: true, Follows: null, IsExploitedOnly: false, Patch.Packages: null }
-        && !schedule.Patch.Work.IsOfRelease() && (isForSecurity || !schedule.Patch.SecurityOnly);
-
-    private static bool Restarts(Schedule schedule, RosterMachine machine)
-    {
-        var isRequired = machine.Facets?.Restart.Code is FacetCode.RestartNeeded;
-        return schedule switch
-        {
-            { Action: ScheduleAction.Reboot } => isRequired || schedule.RestartsOldCode,
-            { IsExploitedOnly: false, Campaign.Reboot: RebootPolicy.Always } => true,
-            { IsExploitedOnly: false, Campaign.Reboot: RebootPolicy.IfNeeded } => isRequired,
-            _ => false,
-        };
-    }
 
     private bool Chooses(Schedule schedule, string machine)
     {
@@ -89,7 +67,8 @@ public sealed class ScheduledCures(
     }
 
     private bool HasWindowLeft(Schedule schedule, DateTimeOffset since, int windows) =>
-        schedule.WindowsAfter(since).Take(windows).Any(window => now < window.End && window.End - since <= LongestWait);
+        schedule.WindowsAfter(since).Take(windows)
+            .Any(window => now < window.End && window.End - since <= ScheduleOutlook.LongestWait);
 
     // An earlier run was about other old code.
     private RunTarget? LastTry(Schedule schedule, RosterMachine machine)

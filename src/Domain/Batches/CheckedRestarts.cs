@@ -59,7 +59,7 @@ public static class CheckedRestarts
     public static Outcome<OutboxEntry> Of(
         OutboxEntry restart, Target target, IReadOnlyDictionary<string, Protection> scopes, IEnumerable<string> groups, bool isServer)
     {
-        if (Refused(target) is { } refusal)
+        if ((target.RefuseByPolicy(WorkKind.Restart, OperationOrigin.Schedule) ?? Refused(target)) is { } refusal)
         {
             return refusal;
         }

@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Dependencies;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
@@ -36,6 +37,11 @@ public static class RunCheckJobs
     {
         var target = guest.Target;
         if (target.Node is not { IsReporting: true, Means: { ChecksClients: true, WatchOnly: false } } || target.Dispute is not null)
+        {
+            return false;
+        }
+
+        if (target.Policy is UpdatePolicy.Ignored)
         {
             return false;
         }

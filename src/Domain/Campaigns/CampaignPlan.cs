@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -68,7 +69,13 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
         }
 
         var watching = picture.Nodes.Where(node => node.WatchesOnly && order.Mode is PatchMode.Apply).Select(node => node.Node).ToArray();
-        var wanted = Ordered(order, picture, serverOn, now).Except(watching).ToArray();
+        var ignored = picture.Nodes.Where(node => node.IsIgnored && !order.ByHand).Select(node => node.Node).ToArray();
+        var wanted = Ordered(order, picture, serverOn, now).Except(watching).Except(ignored).ToArray();
+        if (Array.FindAll(ignored, node => order.Canary == node || (order.Nodes?.Contains(node) ?? wanted is [])) is [var unwanted, ..])
+        {
+            return new(order, [], count.Value?.View(), UpdatePolicy.Ignored.Refuse(unwanted.Value, changes: true, isUnattended: false));
+        }
+
         foreach (var node in watching)
         {
             if (order.Canary == node || (order.Nodes?.Contains(node) ?? wanted is []))

@@ -197,6 +197,10 @@ public sealed record NodePicture
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WatchesOnly { get; init; }
 
+    /// <summary>Whether its update policy keeps it out of all rolling updates.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsIgnored { get; init; }
+
     /// <summary>Whether its agent has <see cref="Capability.NodeUpdates"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RunsOwnReboot { get; init; }

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -36,6 +37,7 @@ public static class ClusterPictures
         var release = PveReleases.MajorOf(known.Inventory?.Report?.PveVersion);
         var debian = known.Inventory?.Report?.Host?.Os?.VersionId;
         var watchesOnly = Capability.Has(known.Inventory?.Report, Capability.WatchOnly);
+        var isIgnored = UpdatePolicies.Resolve(member.Annotation?.Policy, member.Annotation?.Tags ?? []) is UpdatePolicy.Ignored;
         if (known is not { Spoken: true, Inventory: { Report: { } report, ReceivedAt: { } received } inventory })
         {
             return new()
@@ -46,6 +48,7 @@ public static class ClusterPictures
                 PveRelease = release,
                 DebianRelease = debian,
                 WatchesOnly = watchesOnly,
+                IsIgnored = isIgnored,
                 Watch = known.Inventory?.Updates.Watch,
             };
         }
@@ -83,6 +86,7 @@ public static class ClusterPictures
             PveRelease = release,
             DebianRelease = debian,
             WatchesOnly = watchesOnly,
+            IsIgnored = isIgnored,
             HasUnfinishedPackages = report.Host?.HasUnfinishedPackages,
             AgentVersion = report.AgentVersion,
             // The last list is kept when a newer one could not be made: it is not of now.

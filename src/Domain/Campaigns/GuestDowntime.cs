@@ -110,7 +110,10 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
             return "No guest runs there.";
         }
 
-        var sentences = guests.CountBy(guest => guest.Kind).OrderBy(count => count.Key).Select(count => Sentence(count.Key, count.Value));
+        var sentences = guests.GroupBy(guest => guest.Kind).OrderBy(alike => alike.Key).Select(
+            alike => alike.Key is DowntimeKind.WholeRestart && alike.First().Seconds is null
+                ? $"{Wording.Count(alike.Count(), "guest is", "guests are")} down while you work on the node."
+                : Sentence(alike.Key, alike.Count()));
         return string.Join(' ', sentences);
     }
 
@@ -132,8 +135,8 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
 
     private static string Sentence(DowntimeKind kind, int count) => (kind, count) switch
     {
-        (DowntimeKind.WholeRestart, 1) => "1 guest is down for the whole restart.",
-        (DowntimeKind.WholeRestart, _) => $"{count} guests are down for the whole restart.",
+        (DowntimeKind.WholeRestart, 1) => $"1 guest is down for about {RestartMinutes} minutes.",
+        (DowntimeKind.WholeRestart, _) => $"{count} guests are down for about {RestartMinutes} minutes.",
         (DowntimeKind.MovedTwice, 1) => "1 container goes down twice.",
         (DowntimeKind.MovedTwice, _) => $"{count} containers go down twice.",
         (DowntimeKind.MovedOnce, 1) => "1 container goes down once.",

@@ -45,6 +45,9 @@ public static class GuestPatches
     [
         .. meant.Select(guest => guest switch
         {
+            { Policy: UpdatePolicy.Ignored } => new(guest.Vmid, guest.Type, guest.Name, null, "It is ignored."),
+            { Policy: UpdatePolicy.ReportOnly } when order.Scheduled is not null =>
+                new(guest.Vmid, guest.Type, guest.Name, null, "It is set to report only."),
             { IsImage: true } => new(guest.Vmid, guest.Type, guest.Name, null, ImageContainers.LeftAlone),
             { Status: not GuestStatus.Running } =>
                 new(guest.Vmid, guest.Type, guest.Name, null, $"It is {guest.Status.ToString().ToLowerInvariant()}."),

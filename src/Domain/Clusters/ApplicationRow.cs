@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
 
@@ -50,6 +51,14 @@ public sealed record ApplicationRow(string AgentId, string Machine, ClusterId Cl
 
     /// <summary>When its source was last checked, by its host's clock; null when not since an update or rollback.</summary>
     public DateTimeOffset? CheckedAt { get; init; }
+
+    /// <summary>When schedules may install its newer version; absent without a minimum age.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? DueAt { get; init; }
+
+    /// <summary>The address of its release notes, or of its page in the registry; absent if none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ReleaseNotes { get; init; }
 
     /// <summary>The last check or installation of its source.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -201,6 +210,8 @@ public sealed class ApplicationRows(ClusterId cluster, IReadOnlyList<NodeView> n
             Held = item.Held,
             Accepted = item.Accepted,
             CheckedAt = summary.ListedAt,
+            DueAt = machine.Known.Access?.MinimumAgeDays is > 0 and var days ? MinimumAge.FindDue(item, days) : null,
+            ReleaseNotes = ReleaseNotes.FindAddress(item.Repository, item.Origin),
             Operation = summary.Operation,
             Needs = UpdateSourceKind.Of(summary.Source).NeedsCommands ? NeedsOf(machine, item) : null,
         };

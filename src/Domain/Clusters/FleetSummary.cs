@@ -21,7 +21,7 @@ public sealed record FleetSummary(
     public MachineTally? Tally { get; init; }
 
     /// <summary>The machines whose verdict is unknown, with those that can't be updated from here; null as for the verdicts.</summary>
-    public int? NotChecked => Verdicts?.Unknown + Tally?.NotCovered;
+    public int? NotChecked => Verdicts?.Unknown + Tally?.NotCovered + Tally?.Ignored;
 
     /// <summary>What the verdicts do not cover, in whole sentences; empty for nothing.</summary>
     public IReadOnlyList<string> NotLookedAt =>

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Inventories;
 
@@ -43,6 +44,12 @@ public sealed record MachineTally(
     /// <summary>The newest check for updates that has succeeded; null when there is none.</summary>
     public DateTimeOffset? CheckedAt { get; init; }
 
+    /// <summary>The ignored machines. They are in none of the counts by facet, and not in <see cref="NotCovered"/>.</summary>
+    public int Ignored { get; init; }
+
+    /// <summary>How many of the unknown machines are stopped guests.</summary>
+    public StoppedGuests Stopped { get; init; } = StoppedGuests.None;
+
     /// <summary>All of them.</summary>
     [JsonIgnore]
     public int All => Hosts + Containers + Vms + Others;
@@ -55,7 +62,9 @@ public sealed record MachineTally(
         var hosts = nodes.Where(node => node.MachineStatus is not null).ToArray();
         var guests = nodes.SelectMany(node => node.Guests ?? []).Where(guest => guest.MachineStatus is not null).ToArray();
         var covered = guests.Where(guest => guest.UpdateStatus is not null).ToArray();
-        MachineStatus[] statuses = [.. hosts.Select(host => host.MachineStatus!), .. covered.Select(guest => guest.MachineStatus!)];
+        var managed = hosts.Where(host => host.UpdateStatus is not null).ToArray();
+        var ignoredGuests = guests.Count(guest => guest.Policy is UpdatePolicy.Ignored);
+        MachineStatus[] statuses = [.. managed.Select(host => host.MachineStatus!), .. covered.Select(guest => guest.MachineStatus!)];
         var facets = statuses.Select(status => status.Facets).ToArray();
         var containers = guests.Count(guest => guest.Type is GuestType.Lxc);
         var ofHosts = hosts.Where(host => host.UpdateStatus is UpdateStatus.Pending).Sum(host => (long?)UpdateStatuses.SecurityOn(host));
@@ -66,7 +75,7 @@ public sealed record MachineTally(
             containers,
             guests.Length - containers,
             isMachine ? hosts.Length : 0,
-            guests.Length - covered.Length,
+            guests.Length - covered.Length - ignoredGuests,
             VerdictCounts.Of(facets.Select(machine => machine.Packages.State)),
             VerdictCounts.Of(facets.Select(machine => machine.Restart.State)),
             VerdictCounts.Of(facets.Select(machine => machine.Release.State)))
@@ -74,6 +83,8 @@ public sealed record MachineTally(
             Applications = VerdictCounts.Of(facets.Select(CountedStateOfApplications)),
             Vulnerabilities = VerdictCounts.Of(facets.Select(machine => machine.Vulnerabilities.State)),
             Omissions = Omissions.Sum(statuses.Select(status => status.NotLookedAt)),
+            Ignored = hosts.Length - managed.Length + ignoredGuests,
+            Stopped = StoppedGuests.Count(covered),
             SecurityUpdates = ofHosts.GetValueOrDefault() + ofGuests.GetValueOrDefault(),
             WithoutSnapshot = covered.Count(guest => guest.Seen.NoSnapshot is not null),
             CheckedAt = checks.Where(check => check?.Pending is not null).Max(check => check?.At),
@@ -97,7 +108,7 @@ public sealed record MachineTally(
         return sum;
     }
 
-    private static FacetState CountedStateOfApplications(Facets machine) =>
+    internal static FacetState CountedStateOfApplications(Facets machine) =>
         machine.Applications.Code is FacetCode.NotLookedFor ? FacetState.Unknown : machine.Applications.State;
 
     private MachineTally Plus(MachineTally other) => new(
@@ -113,6 +124,8 @@ public sealed record MachineTally(
         Applications = VerdictCounts.Sum([Applications, other.Applications])!,
         Vulnerabilities = VerdictCounts.Sum([Vulnerabilities, other.Vulnerabilities])!,
         Omissions = other.Omissions is null ? null : Omissions?.Plus(other.Omissions),
+        Ignored = Ignored + other.Ignored,
+        Stopped = Stopped.Add(other.Stopped),
         SecurityUpdates = SecurityUpdates + other.SecurityUpdates,
         WithoutSnapshot = WithoutSnapshot + other.WithoutSnapshot,
         CheckedAt = new[] { CheckedAt, other.CheckedAt }.Max(),

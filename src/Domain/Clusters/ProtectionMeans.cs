@@ -33,6 +33,10 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ChecksNode { get; init; }
 
+    /// <summary>True when its agent keeps the weekly run's restore points in a nightly run.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KeepsWeeklyPoints { get; init; }
+
     /// <summary>Reads them from an inventory; null without one.</summary>
     public static ProtectionMeans? Of(Inventory? inventory)
     {
@@ -54,6 +58,7 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
             ChecksClients = Capability.Has(inventory, Capability.ClientChecks),
             Reverts = Capability.Has(inventory, Capability.Reverts),
             ChecksNode = Capability.Has(inventory, Capability.NodeUpdates),
+            KeepsWeeklyPoints = Capability.Has(inventory, Capability.NightlyUpdates),
         };
     }
 }

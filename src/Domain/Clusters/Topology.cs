@@ -200,6 +200,10 @@ public sealed record NodeView(
     [JsonIgnore]
     public bool IsReporting => Status is NodeStatus.Online or NodeStatus.Maintenance;
 
+    /// <summary>True when it last reported that it is in no cluster.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsStandalone { get; init; }
+
     /// <summary>The agent's version; null when not known.</summary>
     public string? AgentVersion { get; init; }
 
@@ -232,6 +236,14 @@ public sealed record NodeView(
 
     /// <summary>Tags a person has given it.</summary>
     public IReadOnlyList<string> Tags { get; init; } = [];
+
+    /// <summary>The update policy that a user has set for it; null for automatic.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdatePolicy? OwnPolicy { get; init; }
+
+    /// <summary>Its update policy, as restricted by its tags.</summary>
+    [JsonIgnore]
+    public UpdatePolicy Policy => UpdatePolicies.Resolve(OwnPolicy, Tags);
 
     /// <summary>A person's notes; null without any.</summary>
     public string? Notes { get; init; }
@@ -304,6 +316,10 @@ public sealed record LinkedVm(AgentId Agent, string Guest, Vmid Vmid, ClusterId 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<NodeName>? ClaimedBy { get; init; }
 
+    /// <summary>The VM's update policy, which also restricts the agent inside.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public UpdatePolicy Policy { get; init; }
+
     /// <summary>Lists those on the nodes of a cluster.</summary>
     public static IEnumerable<LinkedVm> In(ClusterId cluster, string clusterName, IEnumerable<NodeView> nodes) =>
         from node in nodes
@@ -312,6 +328,7 @@ public sealed record LinkedVm(AgentId Agent, string Guest, Vmid Vmid, ClusterId 
         select new LinkedVm(guest.Agent!.Value, guest.Id, guest.Vmid, cluster, clusterName, node.Name, node.Agent)
         {
             ClaimedBy = guest.ClaimedBy,
+            Policy = guest.Policy,
         };
 }
 
@@ -383,6 +400,14 @@ public sealed record GuestView(
 
     /// <summary>Tags, Proxmox's and a person's, sorted.</summary>
     public IReadOnlyList<string> Tags { get; init; } = [];
+
+    /// <summary>The update policy that a user has set for it; null for automatic.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdatePolicy? OwnPolicy { get; init; }
+
+    /// <summary>Its update policy, as restricted by its tags.</summary>
+    [JsonIgnore]
+    public UpdatePolicy Policy => UpdatePolicies.Resolve(OwnPolicy, Tags);
 
     /// <summary>A person's notes; null without any.</summary>
     public string? Notes { get; init; }

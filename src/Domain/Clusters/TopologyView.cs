@@ -119,6 +119,7 @@ public static class TopologyView
             guests)
         {
             AgentVersion = known.Inventory?.Report?.AgentVersion,
+            IsStandalone = known.Inventory?.Report?.Cluster is { Clustered: false },
             Means = ProtectionMeans.Of(known.Inventory?.Report),
             Host = known.Inventory?.Report?.Host,
             Metrics = metrics is null ? null : metrics with { Guests = null },
@@ -127,6 +128,7 @@ public static class TopologyView
             GuestCount = Totals.Count(present, listed),
             Tags = member.Annotation?.Tags ?? [],
             Notes = member.Annotation?.Notes,
+            OwnPolicy = member.Annotation?.Policy,
             PlatformFamily = member.Annotation?.PlatformFamily,
             PaidSupportUntil = PaidSupport.Until(
                 member.Annotation, PaidSupport.ReleaseOf(known.Inventory?.Report, known.Inventory?.Patches)),
@@ -148,7 +150,7 @@ public static class TopologyView
     /// <param name="vms">The VMs that say they are this machine's.</param>
     public static MachineView Machine(ClusterId id, NodeView node, IReadOnlyList<LinkedVm> vms) => new(
         id,
-        node,
+        vms.Any(vm => vm.Policy is UpdatePolicy.Ignored) ? ViewVerdicts.Ignore(node) : node,
         node.PlatformFamily ?? PlatformFamilies.Of(node.Host?.Os, osType: null),
         vms is [var one] ? one : null,
         vms.Count > 1 ? $"more than one VM says it is this machine: {string.Join(", ", vms.Select(vm => vm.Guest))}" : null);
@@ -185,6 +187,7 @@ public static class TopologyView
             AgentlessVm = seen.Type is GuestType.Qemu && note?.Annotation?.AgentlessVm is true,
             Tags = note?.Annotation?.Tags is { } tags ? [.. tags.Concat(seen.Tags ?? []).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)] : seen.Tags ?? [],
             Notes = note?.Annotation?.Notes,
+            OwnPolicy = note?.Annotation?.Policy,
             FamilyOverridden = note?.Annotation?.PlatformFamily is not null,
             PaidSupportUntil = PaidSupport.Until(note?.Annotation, PaidSupport.ReleaseOf(seen, note?.Patches)),
             IsImage = seen.Entrypoint is not null && note?.Annotation?.UpdateImage is not true,
@@ -199,7 +202,8 @@ public static class TopologyView
     private static IEnumerable<FacetState> VerdictsOf(IReadOnlyList<NodeView> nodes)
     {
         var guests = nodes.SelectMany(node => node.Guests ?? []).Where(guest => guest.UpdateStatus is not null);
-        var statuses = nodes.Select(node => node.MachineStatus).Concat(guests.Select(guest => guest.MachineStatus));
+        var hosts = nodes.Where(node => node.UpdateStatus is not null);
+        var statuses = hosts.Select(node => node.MachineStatus).Concat(guests.Select(guest => guest.MachineStatus));
         return statuses.OfType<MachineStatus>().Select(status => status.Facets.Verdict);
     }
 

@@ -75,7 +75,8 @@ public static class UpdateChecks
     public static bool IsDue(
         NodeView node, bool isMachine, CheckRhythm rhythm, DateTimeOffset askAgainAt, DateTimeOffset now, TimeOnly time,
         string source = SourceName.Packages, IReadOnlySet<string>? wanted = null) =>
-        node is { Agent: not null, Status: NodeStatus.Online } && (isMachine || node.Host?.RunningTasks is []) && askAgainAt <= now
+        node is { Agent: not null, Status: NodeStatus.Online, Policy: not UpdatePolicy.Ignored }
+        && (isMachine || node.Host?.RunningTasks is []) && askAgainAt <= now
         && (IsDue(node, node.Updates.Of(source), rhythm, now, time) || HasUnseenStart(node, source)
             || HasOtherSettings(node.Updates, node.Access, source) || wanted?.Contains(node.Agent.Value.Value) is true);
 
@@ -92,7 +93,7 @@ public static class UpdateChecks
     // A stopped one is not started for it, a locked one is being worked on, and what is inside a VM is a machine of its own.
     private static bool CanBeLookedAt(GuestView guest) =>
         guest is { DeletedAt: null, Template: false, Lock: null, Agent: null, Status: GuestStatus.Running }
-            && guest is { ClaimedBy: null, ReplacedBy: null, IsImage: false }
+            && guest is { ClaimedBy: null, ReplacedBy: null, IsImage: false, Policy: not UpdatePolicy.Ignored }
             && GuestAgents.TakesCommands(guest);
 
     private static bool HasUnseenStart(GuestView guest, string source) =>

@@ -37,10 +37,10 @@ public static class UpdateStatuses
         : pending is 0 ? UpdateStatus.UpToDate
         : UpdateStatus.Pending;
 
-    /// <summary>Whether a node itself is; null without an agent.</summary>
+    /// <summary>Whether a node itself is; null without an agent, and if it is ignored.</summary>
     public static UpdateStatus? Of(NodeView node, DateTimeOffset now, TimeSpan standsFor) => node switch
     {
-        { Agent: null } => null,
+        { Agent: null } or { Policy: UpdatePolicy.Ignored } => null,
         { Status: NodeStatus.Offline } => UpdateStatus.Unknown,
         { Patches.Failure: not null } when PendingOn(node) is 0 => UpdateStatus.Unknown, // counted from lists that could not be renewed
         { Host: { PendingUpdates: 0, PackageListsAt: null } } when PendingOn(node) is 0 => UpdateStatus.Unknown, // counted from no lists
@@ -49,10 +49,11 @@ public static class UpdateStatuses
 
     /// <summary>
     /// Whether a guest is; null for one that can't be updated from here: a VM without an agent or with one of its own, a template, a
-    /// container made from an image, a deleted one.
+    /// container made from an image, a deleted or ignored one.
     /// </summary>
     public static UpdateStatus? Of(GuestView guest, DateTimeOffset now, TimeSpan standsFor) =>
-        guest is { DeletedAt: null, Template: false, ReplacedBy: null, IsImage: false } && GuestAgents.IsCovered(guest)
+        guest is { DeletedAt: null, Template: false, ReplacedBy: null, IsImage: false, Policy: not UpdatePolicy.Ignored }
+        && GuestAgents.IsCovered(guest)
             ? Of(guest.ClaimedBy is null ? guest.Patches?.Pending : null, guest.Patches?.At, now, standsFor)
             : null;
 

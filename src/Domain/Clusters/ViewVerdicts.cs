@@ -27,7 +27,7 @@ public static class ViewVerdicts
     {
         if (UpdateStatuses.Of(node, now, standsFor) is not { } found)
         {
-            return node;
+            return node.Agent is null ? node : Ignore(node);
         }
 
         node = node with { OtherSources = MachineSources.Present(node.Updates, node.Access) };
@@ -63,6 +63,11 @@ public static class ViewVerdicts
         {
             // A VM with an agent is judged as that agent's machine.
             var isInUse = guest is { DeletedAt: null, Template: false, ReplacedBy: null, Agent: null };
+            if (isInUse && guest.Policy is UpdatePolicy.Ignored)
+            {
+                return guest with { MachineStatus = new(MachineVerdict.Ignored) };
+            }
+
             return isInUse ? guest with { MachineStatus = new(guest.IsImage ? OfImage : GuestAgents.NotCovered(guest)) } : guest;
         }
 
@@ -85,6 +90,9 @@ public static class ViewVerdicts
         var judged = MachineStatus.Of(facts, DateOnly.FromDateTime(now.UtcDateTime));
         return guest with { UpdateStatus = Honest(found, judged), MachineStatus = judged };
     }
+
+    /// <summary>Gives a node the status of an ignored machine.</summary>
+    public static NodeView Ignore(NodeView node) => node with { UpdateStatus = null, MachineStatus = new(MachineVerdict.Ignored) };
 
     /// <summary>Why the updates of a node are not known.</summary>
     public static string WhyUnknown(NodeView node) =>

@@ -96,7 +96,14 @@ public sealed record ComplianceRule(int SecurityDays, int OtherDays, int Machine
 /// <param name="Security">The security updates among them.</param>
 /// <param name="Closed">Updates that stopped being pending in the period.</param>
 /// <param name="Installs">Installations in the period.</param>
-public sealed record ComplianceTotals(int Compliant, int Overdue, int Unknown, int Open, int Security, int Closed, int Installs);
+public sealed record ComplianceTotals(int Compliant, int Overdue, int Unknown, int Open, int Security, int Closed, int Installs)
+{
+    /// <summary>How many of the unknown machines are ignored.</summary>
+    public int Ignored { get; init; }
+
+    /// <summary>How many of the unknown machines can't be updated from here, such as Windows VMs.</summary>
+    public int Unsupported { get; init; }
+}
 
 /// <summary>The pending updates at the end of a day.</summary>
 /// <param name="Day">The day, in UTC.</param>
@@ -218,7 +225,11 @@ public sealed record ComplianceReport(
 
         var security = open.Count(exposure => exposure.Security);
         var totals = new ComplianceTotals(
-            compliant.Count(), overdue.Count(), unknown.Count(), open.Length, security, closed.Length, installs.Count);
+            compliant.Count(), overdue.Count(), unknown.Count(), open.Length, security, closed.Length, installs.Count)
+        {
+            Ignored = unknown.Count(judged => judged.Machine.IsIgnored),
+            Unsupported = unknown.Count(judged => judged.Machine.IsUnsupported),
+        };
         var worstFirst = overdue.Concat(unknown).Concat(compliant);
         var holds = rosters.SelectMany(roster => roster.Holds).Where(hold => machines.ContainsKey(hold.Machine))
             .Select(hold => hold with { Name = machines[hold.Machine].Name });

@@ -28,6 +28,9 @@ public sealed record Roster(
     /// <summary>Why a VM is not checked whose guest agent is allowed, and has never been of help.</summary>
     public const string NoGuestAgent = "it has no agent, and its QEMU guest agent is off, silent or runs no commands";
 
+    /// <summary>Why an ignored machine is not checked.</summary>
+    public const string Ignored = "it is ignored";
+
     /// <summary>Why an application container is not checked.</summary>
     public const string OfImage = "it was made from an image";
 
@@ -179,6 +182,11 @@ public sealed record Roster(
             return NoAgent;
         }
 
+        if (node.UpdateStatus is null)
+        {
+            return Ignored;
+        }
+
         if (node.IsReporting && node.Gaps is not [])
         {
             return NoFixes;
@@ -190,6 +198,7 @@ public sealed record Roster(
 
     private static string? WhyUnchecked(GuestView guest) => guest switch
     {
+        { Policy: UpdatePolicy.Ignored } => Ignored,
         { IsImage: true } => OfImage,
         { UpdateStatus: null } => NoAgent,
         { Patches.Gaps: not null } => NoFixes,
@@ -305,7 +314,16 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
     /// <summary>True when its updates are not known although a check should tell them.</summary>
     [JsonIgnore]
     public bool LacksCheck =>
-        Unchecked is not (null or Roster.NotRunning or Roster.NoAgent or Roster.NoGuestAgent or Roster.OfImage or Roster.NoFixes);
+        Unchecked is not (null or Roster.NotRunning or Roster.NoAgent or Roster.NoGuestAgent or Roster.OfImage or Roster.NoFixes)
+        && !IsIgnored;
+
+    /// <summary>True when its update policy is <c>ignored</c>.</summary>
+    [JsonIgnore]
+    public bool IsIgnored => Unchecked is Roster.Ignored;
+
+    /// <summary>True for a guest that can't be updated from here, such as a Windows VM.</summary>
+    [JsonIgnore]
+    public bool IsUnsupported => Unchecked is Roster.NoAgent or Roster.OfImage;
 
     /// <summary>When the server first saw that, without a break since; null when it lacks none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -331,7 +349,7 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
     public bool IsOverdue(bool security, TimeSpan pending)
     {
         var allowedDays = security ? SecurityDays : OtherDays;
-        return pending.TotalDays > allowedDays;
+        return !IsIgnored && pending.TotalDays > allowedDays;
     }
 }
 

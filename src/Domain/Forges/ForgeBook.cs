@@ -140,7 +140,14 @@ public sealed record ForgeBook
         ForgeAnswer AnswerFor(string address)
         {
             var isRepository = settings.Applications?.Any(application => application.Repository == address) is true;
-            return isRepository ? OfRepository(address, now) : OfScript(address, now);
+            if (isRepository)
+            {
+                return OfRepository(address, now);
+            }
+
+            var parts = Entries.GetValueOrDefault(address)?.Reading?.Parts ?? [];
+            var releases = parts.Select(part => part.Releases).OfType<ForgeQuestion>().FirstOrDefault();
+            return OfScript(address, now) with { Repository = releases?.Repository };
         }
     }
 

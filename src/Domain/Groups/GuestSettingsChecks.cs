@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Inventories;
 
@@ -31,6 +32,11 @@ public static class GuestSettingsChecks
         if (scope is ProtectionScopes.Default && typed.AllowCommands is true)
         {
             errors["allow_commands"] = ["Commands can't be allowed for all guests at once. Allow them for a group or for one guest."];
+        }
+
+        if (typed.MinimumAgeDays is < 0 or > MinimumAge.MaxDays)
+        {
+            errors["minimum_age_days"] = [$"It must be from 0 to {MinimumAge.MaxDays}."];
         }
 
         var applications = new List<Application>();

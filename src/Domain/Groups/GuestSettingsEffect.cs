@@ -58,6 +58,7 @@ public sealed record GuestSettingsEffect(
         Note("allow_commands", layer => layer.AllowCommands);
         Note("ask_forges", layer => layer.AskForges);
         Note("ask_registries", layer => layer.AskRegistries);
+        Note("minimum_age_days", layer => layer.MinimumAgeDays);
         Note("before", layer => layer.Before);
         Note("after", layer => layer.After);
         foreach (var name in settings.Applications!.Select(application => application.Name))

@@ -38,6 +38,10 @@ public sealed record Annotation
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? UpdateImage { get; init; }
 
+    /// <summary>Its own update policy; null for automatic.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdatePolicy? Policy { get; init; }
+
     /// <summary>Whether nothing is said.</summary>
     [JsonIgnore]
     public bool IsEmpty => this == new Annotation();
@@ -64,6 +68,7 @@ public sealed record Annotation
             PaidSupportUntil = paid.PaidSupportUntil,
             PaidSupportFor = paid.PaidSupportFor,
             UpdateImage = own.UpdateImage ?? inherited.UpdateImage,
+            Policy = own.Policy ?? inherited.Policy,
         };
     }
 }
@@ -88,6 +93,10 @@ public sealed record AnnotationChange(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Change<bool?>? UpdateImage { get; init; }
 
+    /// <summary>The new update policy; null leaves it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public UpdatePolicy? Policy { get; init; }
+
     /// <summary>The annotation after the change; null when nothing is said any more.</summary>
     /// <param name="before">What was said so far.</param>
     /// <param name="release">The name of the release that the machine runs, which paid support is recorded for.</param>
@@ -110,6 +119,11 @@ public sealed record AnnotationChange(
         if (UpdateImage is { To: var isWanted })
         {
             after = after with { UpdateImage = isWanted is true ? true : null };
+        }
+
+        if (Policy is { } policy)
+        {
+            after = after with { Policy = policy is UpdatePolicy.Automatic ? null : policy };
         }
 
         return after.IsEmpty ? null : after;

@@ -58,6 +58,18 @@ public sealed record ApplicationSeen(string Name, ApplicationState State)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasNewer { get; init; }
 
+    /// <summary>The address of the repository whose releases an application follows; null if the server knows none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Repository { get; init; }
+
+    /// <summary>When the server first saw <see cref="Newest"/>; null unless that is a newer version.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? NewestSeenAt { get; init; }
+
+    /// <summary>When the server first saw any version newer than <see cref="Installed"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? NewerSince { get; init; }
+
     /// <summary>True when nobody can tell whether it has a newer version, and nobody has chosen that.</summary>
     [JsonIgnore]
     public bool IsUnknown =>

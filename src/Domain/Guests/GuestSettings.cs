@@ -23,6 +23,10 @@ public sealed record GuestSettings
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? AskRegistries { get; init; }
 
+    /// <summary>The days, 0 to 90, that schedules wait before they install a new image or application version; 0 by default.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? MinimumAgeDays { get; init; }
+
     /// <summary>Applications that a command updates. Those of all scopes count; of two with one name, that of the narrower scope.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Application>? Applications { get; init; }
@@ -38,12 +42,13 @@ public sealed record GuestSettings
     /// <summary>True when no field is set.</summary>
     [JsonIgnore]
     public bool IsEmpty => this is { GuestAgent: null, AllowCommands: null, AskForges: null, AskRegistries: null }
-        && this is { Applications: null or [], Before: null, After: null };
+        && this is { Applications: null or [], Before: null, After: null, MinimumAgeDays: null };
 
     /// <summary>The part of it that lists and pages may know.</summary>
     public GuestAccess Access() => new(GuestAgent ?? GuestAgentUse.Off, AllowCommands is true, AskForges is true)
     {
         SkipsRegistries = AskRegistries is false,
+        MinimumAgeDays = MinimumAgeDays ?? 0,
         Applications = [.. (Applications ?? []).Select(application => application.Name)],
     };
 
@@ -57,6 +62,7 @@ public sealed record GuestSettings
             AllowCommands = AllowCommands ?? wider.AllowCommands,
             AskForges = AskForges ?? wider.AskForges,
             AskRegistries = AskRegistries ?? wider.AskRegistries,
+            MinimumAgeDays = MinimumAgeDays ?? wider.MinimumAgeDays,
             Applications = [.. (Applications ?? []).UnionBy(wider.Applications ?? [], application => application.Name)],
             Before = around.Before,
             After = around.After,
@@ -91,6 +97,10 @@ public sealed record GuestAccess(GuestAgentUse GuestAgent, bool AllowsCommands, 
     /// <summary>True when no registry is asked for its images, so that they are neither checked nor updated.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SkipsRegistries { get; init; }
+
+    /// <summary>The days that schedules wait before they install a new image or application version.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int MinimumAgeDays { get; init; }
 
     /// <summary>The names of the applications that are set for it.</summary>
     public IReadOnlyList<string> Applications { get; init; } = [];

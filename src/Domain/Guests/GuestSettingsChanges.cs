@@ -16,6 +16,7 @@ public static class GuestSettingsChanges
         Value("guest_agent", before.GuestAgent, after.GuestAgent);
         Value("ask_forges", before.AskForges, after.AskForges);
         Value("ask_registries", before.AskRegistries, after.AskRegistries);
+        Value("minimum_age_days", before.MinimumAgeDays, after.MinimumAgeDays);
         Around("before", before.Before, after.Before);
         Around("after", before.After, after.After);
         var earlier = (before.Applications ?? []).ToDictionary(application => application.Name);

@@ -117,6 +117,10 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<RecordedOutcome>? Outcomes { get; init; }
 
+    /// <summary>How many of <see cref="Pending"/> are held or kept back, for any reason.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Held { get; init; }
+
     /// <summary>How many of <see cref="Pending"/> are held because they were rolled back.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int HeldAfterRollback { get; init; }

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Notifications;
@@ -26,6 +27,10 @@ public sealed record Delivery
 
     /// <summary>Each rule's last digest.</summary>
     public IReadOnlyDictionary<string, DateTimeOffset> Digests { get; init; } = new Dictionary<string, DateTimeOffset>();
+
+    /// <summary>The last night whose report was sent. Any later alert of that night is sent by itself.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JobId? ReportedNight { get; init; }
 
     /// <summary>How the last try went.</summary>
     public DeliveryStatus Status { get; init; } = new();
@@ -55,7 +60,7 @@ public sealed record Delivery
             }
 
             var waitSeconds = selecting.Min(rule => rule.WaitSeconds ?? NotificationRule.UsualWaitSeconds);
-            if (alert is { Kind: AlertKind.PatchFailed, EndedAt: null })
+            if (alert is { Kind: AlertKind.PatchFailed, EndedAt: null, IsOutage: false })
             {
                 waitSeconds *= 10;
             }
@@ -81,6 +86,45 @@ public sealed record Delivery
         }
 
         return this with { Cursor = notices[^1].Number, Gathered = gathered };
+    }
+
+    /// <summary>Makes one report of each night that is over, and messages of the other alerts that have waited long enough.</summary>
+    public Delivery Flush(DateTimeOffset now, Func<string> newId, IReadOnlyList<Alert> unsettled, NightReports reports)
+    {
+        // An alert whose end is here already must not be overtaken by it.
+        var all = Gathered.SelectMany(gathering => gathering.Alerts, (gathering, alert) => (gathering.Since, Alert: alert)).ToArray();
+        var ended = all.Where(entry => entry.Alert.EndedAt is not null).ToLookup(entry => entry.Alert.Key);
+        var waiting = all
+            .Select(entry => (entry.Since, entry.Alert, Night: reports.FindNight(entry.Alert)))
+            .Where(entry => entry.Night is not null && entry.Night.Id != ReportedNight && !ended.Contains(entry.Alert.Key))
+            .ToArray();
+        var held = waiting.Select(entry => entry.Alert).ToHashSet();
+        var rest = this with { Gathered = Select(alert => !held.Contains(alert)) };
+        var next = rest.Flush(now, newId, unsettled);
+        var messages = next.Outbox.Skip(Outbox.Count).Select(reports.AddPlan).ToList();
+        foreach (var night in waiting.GroupBy(entry => entry.Night!))
+        {
+            if (reports.IsReady(night.Key, now) || now - night.Min(entry => entry.Since) >= NightReports.LongestWait)
+            {
+                Alert[] alerts = [.. night.Select(entry => entry.Alert)];
+                messages.AddRange(alerts.Chunk(MostTogether).Select(part => reports.CreateMessage(newId(), night.Key, part)));
+                held.ExceptWith(alerts);
+                next = next with { ReportedNight = night.Key.Id };
+            }
+        }
+
+        if (messages is [])
+        {
+            return this;
+        }
+
+        return next with { Gathered = [.. Select(held.Contains), .. next.Gathered], Outbox = [.. Outbox, .. messages] };
+
+        Gathering[] Select(Func<Alert, bool> isWanted) =>
+        [
+            .. Gathered.Select(gathering => gathering with { Alerts = [.. gathering.Alerts.Where(isWanted)] })
+                .Where(gathering => gathering.Alerts is not []),
+        ];
     }
 
     /// <summary>

@@ -1,7 +1,7 @@
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
-using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Readers;
 
@@ -12,68 +12,67 @@ public static class Digest
 {
     private static readonly string[] KindsWithOwnLines =
     [
-        AlertKind.PatchFailed, "overdue", "unchecked", VerdictAlerts.NoFixes, VerdictAlerts.RestartNeeded, VerdictAlerts.ReleaseEnds,
+        "overdue", "unchecked", VerdictAlerts.NoFixes, VerdictAlerts.RestartNeeded, VerdictAlerts.ReleaseEnds,
         VerdictAlerts.ReleaseEnded,
     ];
 
-    /// <summary>Makes it.</summary>
+    /// <summary>Builds the digest: the reports of the period's runs, and then what is still open.</summary>
     /// <param name="id">The message's id.</param>
     /// <param name="machines">The machines that its rule covers, by id.</param>
-    /// <param name="installs">The period's installations, newest first.</param>
+    /// <param name="reported">The lines of the period's runs, and those of the machines that are down.</param>
+    /// <param name="installs">The period's installations that no run has made.</param>
     /// <param name="open">What is pending now.</param>
     /// <param name="alerts">The alerts of its rule that began in the period, or still last.</param>
     /// <param name="now">When.</param>
     public static Message Of(
-        string id, IReadOnlyDictionary<string, RosterMachine> machines, IEnumerable<InstallRecord> installs, IEnumerable<OpenUpdates> open,
-        IEnumerable<Alert> alerts, DateTimeOffset now)
+        string id, IReadOnlyDictionary<string, RosterMachine> machines, IReadOnlyList<ReportLine> reported,
+        IEnumerable<InstallRecord> installs, IEnumerable<OpenUpdates> open, IEnumerable<Alert> alerts, DateTimeOffset now)
     {
-        var lastInstalls = installs
-            .Where(install => machines.ContainsKey(install.Machine) && install.Failure is not "cancelled" && !install.HadNothing)
-            .DistinctBy(install => install.Machine)
-            .Select(install => install.AsKnownTo(machines[install.Machine]))
-            .ToArray();
-        var title = TitleOf(lastInstalls);
-        var failed = FailureLines(lastInstalls).ToArray();
+        var byHand = installs.Where(install => machines.ContainsKey(install.Machine) && !install.HadNothing)
+            .Where(install => install.AsKnownTo(machines[install.Machine]).Trouble is null).Select(install => install.Name).ToArray();
+        ReportLine[] outside = byHand is [] ? [] : [ReportLines.Create(ReportTopic.Updated, byHand, "Outside of a schedule.")];
+        ReportLine[] events = [.. reported.Concat(outside).OrderBy(line => line.Topic)];
+        var named = events.Select(line => line.AgentId).OfType<string>().ToHashSet();
+        var listed = alerts.Where(alert => IsListed(alert, named)).ToArray();
         var late = OverdueLines(machines, open, now).ToArray();
-        var updatable = machines.Values.Where(machine => machine.Unchecked is not (Roster.NoAgent or Roster.OfImage));
+        var updatable = machines.Values.Where(machine => machine is { IsUnsupported: false, IsIgnored: false }).ToArray();
         var verdicts = VerdictCounts.Of(updatable.Select(machine => machine.Verdict));
-        string[] lines =
+        string[] notes =
         [
-            $"{title}.", .. failed, .. late, .. VerdictLines(verdicts, machines.Values), .. HoleLines(machines.Values),
-            .. UncheckedLines(machines.Values), .. AlertLines(alerts),
+            .. late, .. AlertLines(listed), .. VerdictLines(verdicts, machines.Values), .. HoleLines(machines.Values),
+            .. UncheckedLines(machines.Values),
         ];
-        var severity = failed.Length + late.Length + verdicts.Urgent > 0 ? AlertLevel.Warning : AlertLevel.Info;
-        return new(id, severity, $"Digest: {title}", [.. lines.Select(line => Message.Line(line, 1000))], "/compliance", []);
-    }
 
-    internal static string Some(string[] names, string between = ", ") => Wording.FirstOf(names, 5, between);
-
-    private static string TitleOf(InstallRecord[] installs)
-    {
-        if (installs is [])
+        var report = new RunReport("No machine was updated", now, "/", events);
+        var hasProblems = report.NeedsAttention || late.Length + verdicts.Urgent > 0;
+        var hasOpenAlerts = listed.Any(alert => alert is { EndedAt: null, Severity: not AlertLevel.Info });
+        if (events.Where(line => line.Topic is ReportTopic.Down).Select(line => line.Machines).ToArray() is [_, ..] down)
         {
-            return "No machine was updated";
+            report = report with { Title = $"{ReportLines.ListNames(down, 3)} {(down.Length is 1 ? "is" : "are")} down" };
+        }
+        else if (hasProblems || hasOpenAlerts || updatable.Any(machine => machine.LacksCheck))
+        {
+            report = report with { Title = "Some things need your attention" };
+        }
+        else if (events.Any(line => line.Topic is not ReportTopic.Skipped))
+        {
+            report = report with { Title = "Updates were installed, and nothing is down" };
         }
 
-        var patched = installs.Count(install => install.Trouble is null);
-        return $"{patched} of {installs.Length} updated";
+        string[] lines = [.. events.Select(line => line.Format()), .. notes.Select(line => Message.Line(line, 1000))];
+        var title = Message.Line($"Digest: {report.Title}", Message.LongestTitle);
+        return new(id, hasProblems ? AlertLevel.Warning : AlertLevel.Info, title, lines, report.Page, []) { Report = report };
     }
 
-    private static IEnumerable<string> FailureLines(InstallRecord[] installs)
+    private static string Some(string[] names, string between = ", ") => Wording.FirstOf(names, 5, between);
+
+    // The report has the runs and their failures. An approval that is over needs no answer.
+    private static bool IsListed(Alert alert, HashSet<string> reported) => alert switch
     {
-        var failed = installs.Where(install => install.Trouble is not null);
-        foreach (var sameFailure in failed.GroupBy(install => install.Trouble!))
-        {
-            var names = sameFailure.Select(install => install.Name).ToArray();
-            var line = $"{names.Length} failed: {names[0]} {FailureAdvice.Of(sameFailure.Key).Cause}";
-            if (names.Length > 1)
-            {
-                line += $". The same for {Some(names[1..])}";
-            }
-
-            yield return $"{line}.";
-        }
-    }
+        { Muted: not null } or { Kind: "schedule-ran" } or { Kind: "approval", EndedAt: not null } => false,
+        { Kind: AlertKind.PatchFailed or "task-failed", Machine: { } machine } => !reported.Contains(machine),
+        _ => !KindsWithOwnLines.Contains(alert.Kind),
+    };
 
     private static IEnumerable<string> OverdueLines(
         IReadOnlyDictionary<string, RosterMachine> machines, IEnumerable<OpenUpdates> open, DateTimeOffset now)
@@ -91,7 +90,7 @@ public static class Digest
 
     private static IEnumerable<string> VerdictLines(VerdictCounts verdicts, IEnumerable<RosterMachine> machines)
     {
-        yield return $"Machines: {verdicts.Fine} fine, {verdicts.NeedsWork} with work to do, {verdicts.Urgent} urgent, "
+        yield return $"Machines: {verdicts.Fine} up to date, {verdicts.NeedsWork} with pending work, {verdicts.Urgent} urgent, "
             + $"{verdicts.Unknown} not checked.";
 
         foreach (var sentence in Omissions.Sum(machines.Select(machine => machine.NotLookedAt)).InFleet())
@@ -155,8 +154,7 @@ public static class Digest
 
     private static IEnumerable<string> AlertLines(IEnumerable<Alert> alerts)
     {
-        var listed = alerts.Where(alert => alert.Muted is null && !KindsWithOwnLines.Contains(alert.Kind));
-        foreach (var sameKind in listed.GroupBy(alert => alert.Kind))
+        foreach (var sameKind in alerts.GroupBy(alert => alert.Kind))
         {
             var texts = sameKind.Select(TextOf).ToArray();
             yield return $"{AlertKind.Of(sameKind.Key).Title}: {Some(texts, "; ")}";
@@ -170,6 +168,6 @@ public static class Digest
             return alert.Text;
         }
 
-        return $"{alert.Text} (over)";
+        return $"{alert.Text} (resolved)";
     }
 }

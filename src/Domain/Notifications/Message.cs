@@ -3,6 +3,8 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Notifications;
 
@@ -35,6 +37,10 @@ public sealed record Message(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? Until { get; init; }
 
+    /// <summary>The plan or report that is among its lines; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RunReport? Report { get; init; }
+
     /// <summary>Whether a person has asked for it. Such a message is never stored.</summary>
     [JsonIgnore]
     public bool IsTest { get; init; }
@@ -49,6 +55,11 @@ public sealed record Message(
         string[] cure = alerts.All(HasItsCure) ? [] : [first.Cure];
         var severity = alerts.Max(alert => alert.Severity);
         var message = new Message(id, severity, Line(first.Text, LongestTitle), [.. texts, .. cure], first.Page, alerts);
+        if (alerts is [{ EndedAt: null, Code: JobCode.ProbeFailed or JobCode.WorseAfterRun, Machine: { } machine }])
+        {
+            message = message with { Page = ReportLink.ToRepair(machine).Page };
+        }
+
         if (alerts.Count > 1)
         {
             var title = $"{AlertKind.Of(first.Kind).Title} ({alerts.Count})";
@@ -83,6 +94,7 @@ public sealed record Message(
         {
             Lines = ["The full text could not be delivered. Open the link to read it."],
             Alerts = [],
+            Report = null,
             Since = Beginning(),
         };
         if (Form is MessageForm.TitleAndLink)

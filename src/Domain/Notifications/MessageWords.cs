@@ -13,16 +13,19 @@ public sealed record MessageWords(string Server, TimeZoneInfo Zone)
 {
     private const int LeastWordsOfHeading = 4;
 
+    /// <summary>The dashboard's address, for the links in a report; null without one.</summary>
+    public string? Dashboard { get; init; }
+
     /// <summary>Names the server as its links do. Where they have only an IP address or localhost, its machine's name says more.</summary>
     public static MessageWords Of(string? dashboard, string machine, TimeZoneInfo zone)
     {
         if (Uri.TryCreate(dashboard, UriKind.Absolute, out var address)
             && address is { HostNameType: UriHostNameType.Dns, IsLoopback: false })
         {
-            return new(address.Host, zone);
+            return new(address.Host, zone) { Dashboard = dashboard };
         }
 
-        return new(machine, zone);
+        return new(machine, zone) { Dashboard = dashboard };
     }
 
     /// <summary>The message that a person has asked for, to try a target. It is as loud as a warning.</summary>
@@ -42,7 +45,7 @@ public sealed record MessageWords(string Server, TimeZoneInfo Zone)
     public Message ForPeople(Message message, int bytes = int.MaxValue)
     {
         var shown = message.InItsForm();
-        var (title, lines) = WithoutRepetition(message);
+        var (title, lines) = message.Report is null ? WithoutRepetition(message) : (message.Title, AddLinks(message));
         if (message.Form is not MessageForm.Whole)
         {
             lines = [.. shown.Lines];
@@ -55,6 +58,12 @@ public sealed record MessageWords(string Server, TimeZoneInfo Zone)
 
         var fitting = (shown with { Lines = lines }).Text(bytes).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         return shown with { Title = $"{LabelOf(message)}{title}", Lines = [.. fitting, Footer(message)] };
+    }
+
+    private List<string> AddLinks(Message message)
+    {
+        var reported = message.Report!.Lines.ToLookup(line => line.Format());
+        return [.. message.Lines.Select(text => reported[text].FirstOrDefault()?.Format(Dashboard) ?? text)];
     }
 
     private static string LabelOf(Message message)
@@ -89,12 +98,6 @@ public sealed record MessageWords(string Server, TimeZoneInfo Zone)
             var (heading, rest) = Split(first);
             lines[0] = rest;
             return (heading, lines);
-        }
-
-        // A digest's first line is its title.
-        if (title.EndsWith($": {first.TrimEnd('.')}", StringComparison.Ordinal))
-        {
-            lines.RemoveAt(0);
         }
 
         return (title, lines);
@@ -164,7 +167,7 @@ public sealed record MessageWords(string Server, TimeZoneInfo Zone)
             return $"From {since} until {TimeWords.Moment(until, Zone)}.";
         }
 
-        var isEvent = message.IsTest || (message.Alerts is [var only] && AlertKind.Of(only.Kind).IsEvent);
+        var isEvent = message.IsTest || message.Report is not null || (message.Alerts is [var only] && AlertKind.Of(only.Kind).IsEvent);
         return isEvent ? $"On {since}." : $"Since {since}.";
     }
 }

@@ -231,6 +231,14 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         {
             Note = "The guest setting for that is `allow_commands`.",
         },
+        ["update-policy"] = new("was left alone because of its update policy", "To update it, change the policy on its page.")
+        {
+            Note = "The Proxmox VE tags `nanny-ignore` and `nanny-report-only` also restrict the policy.",
+        },
+        ["too-new"] = new("has no image or application update that has reached the minimum age", "A later run installs it.")
+        {
+            Note = "The guest setting for that is `minimum_age_days`.",
+        },
         ["watch-only"] = new("was left alone: its agent is set to watch only",
             $"To end that, run \"{WatchOnly.EndLine}\" on the agent's machine."),
         ["command-before-failed"] = new("was not updated",
@@ -404,8 +412,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
     /// <summary>Says a failure in one line that begins with the machine's name and names the cause once.</summary>
     public static string Line(string machine, Refusal failure) => failure.Code switch
     {
-        JobCode.RolledBack or JobCode.Reverted or JobCode.ProbeFailed or JobCode.WorseAfterRestart or JobCode.WorseAfterRun =>
-            $"{machine}: {failure.Message}",
+        JobCode.ProbeFailed or JobCode.WorseAfterRun => $"{machine} is down. {failure.Message}",
+        JobCode.RolledBack or JobCode.Reverted or JobCode.WorseAfterRestart => $"{machine}: {failure.Message}",
         JobCode.NoProtection => $"{machine} was not updated: {failure.Message}",
         _ => $"{machine} {Of(failure.Code).Cause}: {WithoutScriptCure(failure.Message)}",
     };

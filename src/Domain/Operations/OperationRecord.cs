@@ -150,6 +150,10 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ApplicationRun? Applications { get; init; }
 
+    /// <summary>The repositories of its applications, by item, for links to their release notes; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Repositories { get; init; }
+
     /// <summary>The batch it is part of; null when it was asked for alone.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Batch { get; init; }

@@ -54,6 +54,10 @@ public record PatchOptions
         init;
     }
 
+    /// <summary>True for an update of a nightly run, which keeps earlier restore points and reuses a backup of the last week.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsNightly { get; init; }
+
     /// <summary>Versions to install instead of the newest, as <c>name=version</c>; null for none. Rings set them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Versions { get; init; }

@@ -95,7 +95,11 @@ public static class ApplicationRules
         return entry with
         {
             Job = job with { Applications = orders, AllowsCommands = isAllowed },
-            Operation = operation with { Applications = RunOf(operation, target, orders) },
+            Operation = operation with
+            {
+                Applications = RunOf(operation, target, orders),
+                Repositories = ListRepositories(operation.Source, orders, settings, forges),
+            },
         };
     }
 
@@ -119,6 +123,24 @@ public static class ApplicationRules
     public static Refusal Gone(OperationRecord operation) => new(
         JobCode.CommandsNotAllowed,
         $"{operation.Name} is not found any more, so its permission for commands is not known. Start the task again.");
+
+    private static Dictionary<string, string>? ListRepositories(
+        string source, ApplicationOrder[] orders, GuestSettings settings, ForgeAnswers forges)
+    {
+        var repositories = new Dictionary<string, string>();
+        foreach (var order in orders)
+        {
+            var repository = order.Address is { } script
+                ? forges.ByAddress.GetValueOrDefault(script)?.Repository
+                : settings.Applications?.FirstOrDefault(application => application.Name == order.Name)?.Repository;
+            if (repository is not null)
+            {
+                repositories[$"{source}:{order.Name}"] = repository;
+            }
+        }
+
+        return repositories.Count is 0 ? null : repositories;
+    }
 
     private static ApplicationOrder[] OrdersOf(OperationRecord operation, Target target, GuestSettings settings, ForgeAnswers forges)
     {

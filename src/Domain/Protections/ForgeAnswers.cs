@@ -19,4 +19,8 @@ public sealed record ForgeAnswer(IReadOnlyList<NewestVersion>? Newest, string? W
     /// <summary>See <see cref="ApplicationOrder.Script"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HelperScriptFacts? Script { get; init; }
+
+    /// <summary>The address of the repository that a helper script installs from; null if it names none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Repository { get; init; }
 }

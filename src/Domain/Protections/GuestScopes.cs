@@ -26,6 +26,7 @@ public static class GuestScopes
             AllowCommands = ofGroups.Min(settings => settings.AllowCommands),
             AskForges = ofGroups.Min(settings => settings.AskForges),
             AskRegistries = ofGroups.Min(settings => settings.AskRegistries),
+            MinimumAgeDays = ofGroups.Max(settings => settings.MinimumAgeDays),
         };
         var ofAll = (scopes.GetValueOrDefault(ProtectionScopes.Default) ?? new()) with { AllowCommands = null };
         GuestSettings?[] layers = [.. Own(target).Select(scopes.GetValueOrDefault), cautious, .. ofGroups, ofAll];

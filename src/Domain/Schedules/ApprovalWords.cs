@@ -15,11 +15,20 @@ public static class ApprovalWords
         var zone = TimeZoneInfo.FindSystemTimeZoneById(schedule.TimeZone);
         var sources = schedule.Patch.SourceNames();
         var what = sources is [SourceName.Packages] ? Machines(run) : $"{Machines(run)} (sources: {string.Join(", ", sources)})";
-        return $"waits for approval to update {what}. Its window opens on {Time(run.Start)} ({schedule.TimeZone}). "
+        var reboots = run.Reboots is null ? null : $"{run.Reboots} ";
+        var verb = schedule.Action is ScheduleAction.Reboot ? "reboot" : "update";
+        return $"waits for approval to {verb} {what}. {reboots}Its window opens on {Time(run.Start)} ({schedule.TimeZone}). "
             + $"Without approval by {Time(run.End)} the run is skipped";
 
         string Time(DateTimeOffset instant) =>
             TimeZoneInfo.ConvertTime(instant, zone).ToString("dddd d MMM HH:mm", CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Says until when a plan can be approved, by the schedule's clock.</summary>
+    public static string DescribeDeadline(ScheduleRun run)
+    {
+        var end = ReportLines.FormatStart(run with { Window = new(run.Window.End, run.Window.End) }, "dddd d MMM HH:mm");
+        return $"Schedule {run.Schedule.Name} waits for your approval. Without it by {end} ({run.Schedule.TimeZone}), the run is skipped.";
     }
 
     private static string Machines(RunSummary run)

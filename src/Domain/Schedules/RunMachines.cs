@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Schedules;
@@ -15,12 +16,12 @@ public static class RunMachines
     ];
 
     /// <summary>
-    /// True for a machine that is left out since its agent only watches, and for applications that are since no administrator, or no
-    /// agent, allows their commands.
+    /// True for a machine that is left out by its policy or because its agent only watches, and for applications that are too new or
+    /// whose commands are not allowed.
     /// </summary>
     public static bool IsNotAllowed(RunTarget target) => target.Status is TargetStatus.Skipped && target.Reason?.Code switch
     {
-        JobCode.WatchOnly => true,
+        JobCode.WatchOnly or UpdatePolicies.RefusalCode or MinimumAge.RefusalCode => true,
         JobCode.CommandsNotAllowed => UpdateSourceKind.Of(target.Source).NeedsCommands,
         _ => false,
     };

@@ -10,6 +10,9 @@ namespace NannyOrleans.Domain.Schedules;
 /// <summary>Keeps in a run's targets what their updates have installed, and what the ledgers say has become of them.</summary>
 public static class RunOutcomes
 {
+    internal const int MaxItems = 6;
+    internal const string SecurityMark = " (security)";
+
     /// <summary>Gives the targets of an ended run the results of their installations.</summary>
     public static ScheduleRun AtEnd(ScheduleRun run, IReadOnlyList<OperationRecord> operations)
     {
@@ -27,13 +30,13 @@ public static class RunOutcomes
             }
 
             // Without a ledger, an update with a second round of probes counts as watched. Its schedule asks soon.
-            target = target with { Outcome = UpdateLedger.OutcomeOf(installation, new(null, null)) };
+            target = target with { Outcome = UpdateLedger.OutcomeOf(installation, new(null, null)), Repair = DescribeRepair(installation) };
             if (target.Status is not TargetStatus.Succeeded || installation.Findings is not { } found)
             {
                 return target;
             }
 
-            return target with { Packages = found.Packages.Count, Held = HeldIn(installation) };
+            return target with { Packages = found.Packages.Count, Items = ListItems(found), Held = HeldIn(installation) };
         }
     }
 
@@ -79,4 +82,22 @@ public static class RunOutcomes
             return target;
         }
     }
+
+    /// <summary>Names the first packages of a task, security updates first; null for none.</summary>
+    internal static string[]? ListItems(PatchFindings found)
+    {
+        var first = found.Packages.OrderByDescending(package => package.Security).Take(MaxItems);
+        string[] items = [.. first.Select(package => PrintableText.Line(package.Name, 80) + (package.Security ? SecurityMark : null))];
+        return items is [] ? null : items;
+    }
+
+    private static string? DescribeRepair(OperationRecord update) => update.Evidence switch
+    {
+        { RolledBack: true, StillFailing: [] } => "The update broke it, so it was rolled back to its snapshot. It runs normally again.",
+        { Repair: { IsHealthy: true, Reverted: [_, ..] } } =>
+            "The update broke it, so the packages at fault were reverted. It runs normally again.",
+        { Repair: { IsHealthy: true, Restarted: [_, ..] services } } =>
+            $"It runs normally after a restart of {ReportLines.ListNames(services)}.",
+        _ => null,
+    };
 }

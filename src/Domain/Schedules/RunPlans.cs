@@ -104,6 +104,7 @@ public static class RunPlans
 
             // A host without updates may still need its restart.
             var planned = target with { Plan = target.Work, Work = null, Packages = listed.Packages.Count + unversioned.Length };
+            planned = planned with { Items = RunOutcomes.ListItems(listed) };
             if (planned.Packages > 0 || listed.Removed is not [] || run.Schedule.Campaign is not null)
             {
                 return planned;

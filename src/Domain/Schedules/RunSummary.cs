@@ -65,6 +65,10 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? AskedFor { get; init; }
 
+    /// <summary>What reboots and for how long, while its plan waits for approval; missing if nothing does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Reboots { get; init; }
+
     /// <summary>All this for a person, such as "12 updated, 1 failed".</summary>
     public string Text { get; init; } = string.Empty;
 
@@ -85,6 +89,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
         return new(run.Id, run.Status, run.Window.Start, run.Window.End)
         {
             AskedFor = askedFor,
+            Reboots = askedFor is null ? null : PlanReport.SummarizeReboots(run),
             Total = machines.Length,
             Succeeded = counts.GetValueOrDefault(TargetStatus.Succeeded),
             Updated = results.GetValueOrDefault(TargetResult.Updated),
@@ -111,7 +116,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
 
             if (run.Reason is { } reason)
             {
-                return reason.Message;
+                return CatchUp.Explain(run, reason);
             }
 
             if (machines is [] && run.Unaffected > 0)

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
@@ -38,7 +39,7 @@ public static class RunTargets
         var unreadHosts = new List<RunTarget>();
         foreach (var member in fleet.Where(member => member.IsIn(schedule.Clusters)))
         {
-            if (IsMeant(schedule, member) && IsChosen(schedule, filter, member))
+            if (IsMeant(schedule, member) && IsChosen(schedule, filter, member) && IsAllowed(schedule, member))
             {
                 var groups = schedule.Action is ScheduleAction.Campaign ? groupsByCluster[member.Home] : member.Groups;
                 var present = sources.Where(source => source.IsOn(member.Target));
@@ -79,8 +80,16 @@ public static class RunTargets
         var filter = FilterOf(schedule);
         return fleet
             .Where(member => member.IsIn(schedule.Clusters) && CanBeMeant(schedule.Action, member) && IsChosen(schedule, filter, member))
-            .Where(member => !member.Target.Node.WatchesOnly)
+            .Where(member => !member.Target.Node.WatchesOnly && member.Target.Policy is UpdatePolicy.Automatic)
             .Where(member => schedule.Campaign?.Nodes?.Contains(member.Target.Node.Name) is not false);
+    }
+
+    // These are not even listed as skipped, because the same lines in every run would hide the skips that matter.
+    private static bool IsAllowed(Schedule schedule, FleetMember member)
+    {
+        var changes = schedule.Action is not ScheduleAction.Check;
+        return member.Target.Policy.Refuse(member.Name, changes, isUnattended: true) is null
+            && (!schedule.IsNightly || NightlyRuns.CanUpdate(member));
     }
 
     private static bool IsChosen(Schedule schedule, Func<AgentRow, bool>? filter, FleetMember member) =>
@@ -92,7 +101,7 @@ public static class RunTargets
         .Select(task => ExploitedFixes.Choose(task, schedule, member));
 
     // Null for a schedule without one. One that does not parse selects nothing.
-    private static Func<AgentRow, bool>? FilterOf(Schedule schedule)
+    internal static Func<AgentRow, bool>? FilterOf(Schedule schedule)
     {
         if (schedule.Filter is null)
         {
@@ -139,7 +148,8 @@ public static class RunTargets
 
         var isWorse = schedule.Action is ScheduleAction.Check ? null : FollowUpProbes.WatchOf(machine)?.LeftAlone(member.Name);
         var watchOnly = schedule.Action is ScheduleAction.Check ? null : machine.WatchOnly;
-        return target.Skip(watchOnly ?? NotAllowed(schedule, source, member) ?? isWorse ?? Unfit(schedule, machine) ?? cannotPatch);
+        var refusal = watchOnly ?? NotAllowed(schedule, source, member) ?? isWorse ?? Unfit(schedule, machine) ?? cannotPatch;
+        return target.Skip(refusal ?? NightlyRuns.RefuseOldAgent(schedule, member));
     }
 
     // Its installation would be refused in every run.

@@ -1,9 +1,11 @@
 using System.Text.Json;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -124,6 +126,8 @@ public static class RunWork
         return campaign.Nodes.FirstOrDefault(node => node.Node == host.Via.Node) switch
         {
             null => host.Skip(new("left-out", "This host is not among the schedule's hosts (option nodes).")),
+            { Step: NodeStep.Done, Rebooted: true } node =>
+                host with { Status = TargetStatus.Succeeded, Reason = null, WasRebooted = true, Reboot = DescribeReboot(node) },
             { Step: NodeStep.Done } => host with { Status = TargetStatus.Succeeded, Reason = null },
             { Step: NodeStep.Skipped, Note: { } note } => host.Skip(new(JobCode.TooLate, note)),
             { Step: NodeStep.Failed, Note: { } note } when !stopped.Message.StartsWith(note, StringComparison.Ordinal) =>
@@ -134,6 +138,14 @@ public static class RunWork
             _ when isLeft => host with { Status = TargetStatus.Failed, Reason = stopped },
             _ => host with { Status = TargetStatus.Running },
         };
+    }
+
+    private static string DescribeReboot(NodeProgress node)
+    {
+        var stopped = (node.Guests ?? []).Count(guest => guest.Way is GuestWay.ShutDown or GuestWay.Leave);
+        var kernel = node.Kernel is null ? null : $"It runs kernel {node.Kernel}.";
+        var guests = stopped is 0 ? null : $"{Wording.Count(stopped, "guest was", "guests were")} shut down and started again.";
+        return $"{kernel} {guests}".Trim();
     }
 
     private static WorkKind WorkOf(ScheduleRun run)
@@ -170,7 +182,7 @@ public static class RunWork
     /// <summary>True for work that has ended before it changed anything, and that a run counts as skipped.</summary>
     internal static bool IsUntried(OperationRecord operation) => operation.Status is OperationStatus.Cancelled
         || operation.Failure?.Code is JobCode.TooLate or JobCode.Locked or JobCode.HaMoving or JobCode.NeverRan
-            or OperationMachine.PlanChanged or RestartGates.NotReady or JobCode.WatchOnly;
+            or OperationMachine.PlanChanged or RestartGates.NotReady or JobCode.WatchOnly or UpdatePolicies.RefusalCode;
 
     private static BatchTarget InBatch(RunTarget target)
     {

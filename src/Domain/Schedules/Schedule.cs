@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Sources;
+using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
@@ -134,6 +135,10 @@ public sealed record Schedule
         }
     }
 
+    /// <summary>True when it runs between the weekly runs, so that it keeps their restore points and reuses their backups.</summary>
+    [JsonIgnore]
+    public bool IsNightly => Patch.IsNightly;
+
     internal TimeZoneInfo Zone => Zones.FindStored(TimeZone) ?? TimeZoneInfo.FindSystemTimeZoneById(TimeZone);
 
     /// <summary>
@@ -163,6 +168,27 @@ public sealed record Schedule
             Campaign = Campaign is null ? null : Campaign with { ExploitedOnly = true },
         };
     }
+
+    /// <summary>True when it installs every pending update, or every one for security. A ring may never test an update.</summary>
+    public bool InstallsAll(bool isForSecurity) => this is { Installs: true, Follows: null, IsExploitedOnly: false, Patch.Packages: null }
+        && !Patch.Work.IsOfRelease() && (isForSecurity || !Patch.SecurityOnly);
+
+    /// <summary>True when it reboots a machine whose facet Restart is in this state.</summary>
+    public bool Restarts(Facet? restart)
+    {
+        var isRequired = restart?.Code is FacetCode.RestartNeeded;
+        return this switch
+        {
+            { Action: ScheduleAction.Reboot } => isRequired || RestartsOldCode,
+            { IsExploitedOnly: false, Campaign.Reboot: RebootPolicy.Always } => true,
+            { IsExploitedOnly: false, Campaign.Reboot: RebootPolicy.IfNeeded } => isRequired,
+            _ => false,
+        };
+    }
+
+    /// <summary>Returns the local time of day at which its next window opens.</summary>
+    public TimeOnly FindTimeOfDay(DateTimeOffset now) =>
+        TimeOnly.FromDateTime(TimeZoneInfo.ConvertTime(WindowsAfter(now).FirstOrDefault()?.Start ?? now, Zone).DateTime);
 
     /// <summary>Lists the windows that open after an instant.</summary>
     public IEnumerable<Period> WindowsAfter(DateTimeOffset instant)

@@ -206,6 +206,11 @@ public static class ScheduleMachine
         var now = context.Now;
         var handledUntil = state.Handled > schedule.ChangedAt ? state.Handled : schedule.ChangedAt;
         var windows = schedule.WindowsAfter(handledUntil);
+        if (CatchUp.FindWindow(state, schedule) is { } again && again.Start > handledUntil && now < windows.FirstOrDefault()?.Start)
+        {
+            windows = [again];
+            schedule = CatchUp.RequireApproval(schedule);
+        }
 
         // Of several windows that have opened, only the newest may still be used.
         var opened = windows.TakeWhile(window => window.Start <= now).ToArray();

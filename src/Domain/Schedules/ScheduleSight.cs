@@ -14,7 +14,7 @@ public static class ScheduleSight
     private static readonly string[] ShownOptions =
     [
         "source", "sources", "security_only", ExploitedFixes.Option, .. PatchOptions.Switches.Select(option => option.Field), "reboot",
-        "drain", OldCodeRestarts.Option,
+        "drain", OldCodeRestarts.Option, NightlyRuns.Option,
     ];
 
     /// <summary>Lists the clusters, and the machines outside Proxmox VE, in which a schedule selects something.</summary>

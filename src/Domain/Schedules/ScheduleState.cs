@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
@@ -158,6 +159,26 @@ public sealed record RunTarget(string Id, string Name, NodeKey Via)
     /// <summary>The number of packages planned, then installed; null when not known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Packages { get; init; }
+
+    /// <summary>The first of those packages by name, security updates first; null when not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Items { get; init; }
+
+    /// <summary>How its own task has repaired it after a bad update, in whole sentences; null if it has not.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Repair { get; init; }
+
+    /// <summary>Whether the plan expects a node to reboot; null without a forecast.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RestartOutlook? RebootOutlook { get; init; }
+
+    /// <summary>True for a node that the run has rebooted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasRebooted { get; init; }
+
+    /// <summary>The details of a node's reboot, as expected and then as it happened, in whole sentences.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Reboot { get; init; }
 
     /// <summary>The number of updates that were left alone for a hold.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

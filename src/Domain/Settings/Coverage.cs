@@ -15,8 +15,8 @@ namespace NannyOrleans.Domain.Settings;
 
 /// <summary>
 /// One question for all that was found in guests and is not updated: VMs, images and helper scripts, the reboot of the server's own
-/// guest, reverts, and the removal of old kernels. Decides what a yes sets. What a user has set for a guest, a group or all is never asked
-/// about, and never changed.
+/// guest, reverts, the removal of old kernels, and nightly security updates. Decides what a yes sets. What a user has set for a guest, a
+/// group or all is never asked about, and never changed.
 /// </summary>
 public sealed class Coverage
 {
@@ -28,6 +28,9 @@ public sealed class Coverage
 
     /// <summary>The key of old kernels in <see cref="ScheduleBook.Answers"/>, and the option of a schedule.</summary>
     public const string OldKernels = "remove_old_kernels";
+
+    /// <summary>The name of the schedule for nightly security updates.</summary>
+    public const string NightlyName = "security";
 
     private const int MostNamed = 5;
 
@@ -50,7 +53,8 @@ public sealed class Coverage
     {
         this.scopes = scopes;
         this.book = book;
-        guests = [.. fleet.Where(member => member.Guest is not null).OrderBy(member => member.Name, StringComparer.Ordinal)];
+        var managed = fleet.Where(member => member.Guest is not null && member.Target.Policy is not UpdatePolicy.Ignored);
+        guests = [.. managed.OrderBy(member => member.Name, StringComparer.Ordinal)];
         guestsBySchedule = book.Schedules.Where(schedule => schedule.Action is ScheduleAction.PatchGuests).ToDictionary(
             schedule => schedule.Name, schedule => RunTargets.Chosen(schedule, guests).Select(member => member.Target.Id).ToHashSet());
         vms = [.. guests.Where(IsUndecidedVm)];
@@ -69,6 +73,26 @@ public sealed class Coverage
 
     /// <summary>The repeating rolling updates that have not decided about old kernels, which a yes has them remove.</summary>
     public IReadOnlyList<Schedule> KeepingKernels => AnswerTo(OldKernels) is true ? [] : [.. book.Schedules.Where(IsUndecidedOnKernels)];
+
+    /// <summary>
+    /// The schedule whose guests get nightly security updates after a yes; null if there is none. Several schedules for guests, or one
+    /// that needs approval, are somebody's own design.
+    /// </summary>
+    public Schedule? LackingNightly
+    {
+        get
+        {
+            if (AnswerTo(NightlyRuns.Option) is true || book.Find(NightlyName) is not null
+                || book.Schedules.Where(schedule => schedule.Action is ScheduleAction.PatchGuests).ToArray() is not [var only])
+            {
+                return null;
+            }
+
+            var gaps = only.WindowsAfter(only.ChangedAt).Take(2).ToArray();
+            var isWeekly = gaps is [var first, var second] && second.Start - first.Start > TimeSpan.FromDays(2);
+            return only is { Enabled: true, ApprovalLead: null } && InstallsAllUpdates(only) && isWeekly ? only : null;
+        }
+    }
 
     /// <summary>The protections by scope; null when they don't matter.</summary>
     public IReadOnlyDictionary<string, Protection>? Protections { get; init; }
@@ -104,6 +128,11 @@ public sealed class Coverage
                 parts = parts.Append("all nodes (removal of old kernels)");
             }
 
+            if (LackingNightly is not null)
+            {
+                parts = parts.Append("all guests (security updates every night)");
+            }
+
             return Asked is [] ? null : string.Join(", ", parts);
         }
     }
@@ -115,7 +144,8 @@ public sealed class Coverage
             .Concat(vms is [] ? [] : [Vms])
             .Concat(SkippingServer is [] ? [] : [OldCodeRestarts.ServerOption])
             .Concat(LacksReverts ? [Revert] : [])
-            .Concat(KeepingKernels is [] ? [] : [OldKernels]),
+            .Concat(KeepingKernels is [] ? [] : [OldKernels])
+            .Concat(LackingNightly is null ? [] : [NightlyRuns.Option]),
     ];
 
     /// <summary>True when something was found to whose kind nobody has said no.</summary>
@@ -159,6 +189,12 @@ public sealed class Coverage
         {
             yield return "Before each update, the machine downloads or rebuilds the installed versions and keeps them for a few days. If "
                 + "the update breaks a service, that service is restarted, and the packages at fault are reverted without losing data.";
+        }
+
+        if (LackingNightly is { } weekly)
+        {
+            yield return $"A new schedule, {NightlyName}, installs security updates every night on the guests of {weekly.Name}, two hours "
+                + "before its time of day. It reboots nothing, keeps the weekly restore points, and reuses the weekly backups.";
         }
 
         foreach (var schedule in KeepingKernels)

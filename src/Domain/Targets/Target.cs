@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
@@ -36,8 +37,18 @@ public sealed record Target(ClusterId Cluster, string ClusterName, NodeView Node
     [JsonIgnore]
     public Refusal? WatchOnly => Node.WatchesOnly ? WatchingAgents.Refusal(Node.Name) : null;
 
+    /// <summary>Its update policy. An agent inside a VM is also restricted by the VM's.</summary>
+    [JsonIgnore]
+    public UpdatePolicy Policy => Guest?.Policy ?? UpdatePolicies.Stricter(Node.Policy, Machine?.Vm?.Policy ?? UpdatePolicy.Automatic);
+
     /// <summary>The one id that always means this: a guest's id, or the agent of a host or machine.</summary>
     public string Id => Guest?.Id ?? Node.Agent?.Value ?? $"{Cluster}/{Node.Name}";
+
+    /// <summary>Says why its policy rules out a check or an update; null if it allows it.</summary>
+    public Refusal? RefuseByPolicy(WorkKind work, OperationOrigin origin) => Policy.Refuse(
+        Guest?.Name ?? Node.Hostname ?? Node.Name.Value,
+        changes: work.ChangesMachine() || work is WorkKind.Download,
+        isUnattended: origin is OperationOrigin.Schedule or OperationOrigin.Automatic);
 }
 
 /// <summary>Finds what an id means, in all the forms people type.</summary>

@@ -31,7 +31,7 @@ public static partial class UpdateLedger
             var before = ByName(known?.Applications);
             var items = listed.DistinctBy(item => item.Name).Select(item => WithEarlierNews(item, before.GetValueOrDefault(item.Name)))
                 .Where(item => item.WasNewer || item.LeftAlone is not ApplicationSeen.ContainerStopped);
-            return kept with { Applications = Bounded(items.Select(item => WithHolds(item, ended))), ListedAt = ended.CompletedAt };
+            return kept with { Applications = Bounded(Complete(items, known, ended)), ListedAt = ended.CompletedAt };
         }
 
         if (ended is { Mode: PatchMode.DryRun, Failure: null })
@@ -55,9 +55,18 @@ public static partial class UpdateLedger
             return kept;
         }
 
-        var merged = Bounded(Merged(known?.Applications ?? [], found).Select(item => WithHolds(item, ended)));
+        var merged = Bounded(Complete(Merged(known?.Applications ?? [], found), known, ended));
         var newer = merged.Count(item => item.State is ApplicationState.Newer);
         return kept with { Applications = merged, Pending = kept.Pending < newer ? newer : kept.Pending };
+    }
+
+    // These members are the server's, so whatever the guest has reported for them is replaced.
+    private static IEnumerable<ApplicationSeen> Complete(IEnumerable<ApplicationSeen> items, PatchState? known, OperationRecord ended)
+    {
+        var before = ByName(known?.Applications);
+        var now = ended.ReportedAt ?? ended.CreatedAt;
+        return items.Select(item => WithHolds(item, ended) with { Repository = ended.Repositories?.GetValueOrDefault(item.Name) })
+            .Select(item => MinimumAge.AddDates(item, before.GetValueOrDefault(item.Name), now));
     }
 
     // An installation may list only what it has touched, and asks no registry about the rest.

@@ -377,6 +377,16 @@ public static partial class UpdateLedger
         return open.Failure! with { Message = $"{open.Failure.Message} {InstalledSince} {Wording.FirstOf(names, 5)}." };
     }
 
+    // Updates that a task was only told to skip are not held, whereas a routine check lists the versions of a rollback as planned.
+    private static int CountHeld(OperationRecord ended, PatchFindings found)
+    {
+        string[] holds = [.. (ended.Exceptions ?? []).SelectMany(hold => hold.PackageNames)];
+        var held = found.Held.Count(package => package.Reason is not "excluded" || HoldChecks.Covers(holds, package.Name));
+        var rolledBack = found.Packages
+            .Count(package => (ended.Exceptions ?? []).Any(hold => HeldVersions.Holds(hold.Versions, package) is true));
+        return held + rolledBack + found.KeptBack.Count;
+    }
+
     private static int HeldAfterRollback(OperationRecord ended, PatchFindings found)
     {
         var patterns = (ended.Exceptions ?? []).Where(hold => hold.IsOfRollback).SelectMany(hold => hold.PackageNames).ToArray();

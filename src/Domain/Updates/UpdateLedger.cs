@@ -301,6 +301,7 @@ public static partial class UpdateLedger
             {
                 Pending = found.Packages.Count + NotAlsoPlanned(found.Held, found).Count() + found.KeptBack.Count,
                 Security = SecurityOf(found),
+                Held = CountHeld(check, found),
                 HeldAfterRollback = HeldAfterRollback(check, found),
                 RebootRequired = found.RebootRequired,
             };
@@ -336,6 +337,7 @@ public static partial class UpdateLedger
             {
                 Pending = left,
                 Security = left is 0 ? 0 : null,
+                Held = CountHeld(installation, found),
                 HeldAfterRollback = HeldAfterRollback(installation, found),
                 RebootRequired = found.RebootRequired,
             };

@@ -22,9 +22,9 @@ public static class FacetCode
     public const string NotChecked = "not-checked";
 
     /// <summary>
-    /// The facet Packages is not checked: it is a VM without an agent, a VM with Windows, BSD or an appliance, or a container made from an
-    /// image. The facet Vulnerabilities is not checked: there are no advisories for its system, or most of its packages are not the
-    /// distribution's. The other facets are not applicable with this code.
+    /// The facet Packages is not checked: it is a VM without an agent, a VM with Windows, BSD or an appliance, a container made from an
+    /// image, or an ignored machine. The facet Vulnerabilities is not checked: there are no advisories for its system, or most of its
+    /// packages are not the distribution's. The other facets are not applicable with this code.
     /// </summary>
     public const string NotCovered = "not-covered";
 

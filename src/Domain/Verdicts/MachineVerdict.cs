@@ -19,6 +19,9 @@ public static class MachineVerdict
     private static readonly Facet NotRunning = new(FacetState.NotApplicable, FacetCode.NotRunning, "not running");
     private static readonly Facet NotLookedAt = new(FacetState.NotApplicable, FacetCode.NotCovered, "not checked");
 
+    /// <summary>The facets of an ignored machine, which is never shown as up to date.</summary>
+    public static Facets Ignored { get; } = NotCovered("ignored", "It is ignored, so it is neither checked nor updated.");
+
     /// <summary>Judges a machine on a day.</summary>
     public static Facets Of(MachineFacts facts, DateOnly today)
     {

@@ -182,7 +182,9 @@ internal sealed partial class DeliveryGrain(
         // In this order: an alert that is settled by now has its end among the notices.
         var unsettled = State.Gathered is [] ? [] : await log.Unsettled();
         var notices = await log.After(Math.Max(State.Cursor, target.From), Delivery.MostTogether);
-        await Store(state => state.Read(notices, [.. rules.Values]).Flush(now, NewId, unsettled));
+        var gathered = State.Read(notices, [.. rules.Values]).Gathered.SelectMany(gathering => gathering.Alerts);
+        var reports = await ReadReports([.. rules.Values.Where(rule => rule.Digest is null)], gathered, now);
+        await Store(state => state.Read(notices, [.. rules.Values]).Flush(now, NewId, unsettled, reports));
         await Send(target);
         foreach (var (name, rule) in rules.Where(named => named.Value.Digest is not null))
         {
@@ -199,6 +201,20 @@ internal sealed partial class DeliveryGrain(
 
                 await Store(state => state with { Digests = digests, Outbox = [.. state.Outbox, .. digest] });
             }
+        }
+    }
+
+    // A schedule that can't be read must not hold back any alert.
+    private async Task<NightReports> ReadReports(NotificationRule[] rules, IEnumerable<Alert> gathered, DateTimeOffset now)
+    {
+        try
+        {
+            return await new TargetReports(GrainFactory, rules, now).ReadFor(gathered);
+        }
+        catch (Exception failure)
+        {
+            LogNotSent(failure);
+            return NightReports.None;
         }
     }
 
@@ -244,17 +260,7 @@ internal sealed partial class DeliveryGrain(
 
     private async Task<Message> DigestOf(NotificationRule rule, DateTimeOffset from, DateTimeOffset now)
     {
-        var rosters = await GrainFactory.ReadRosters(Sight.All, now);
-        var newest = await log.List(new(null, 0, 10_000));
-        var alerts = newest.Items.Where(alert => rule.Matches(alert) && (alert.BeganAt > from || alert.EndedAt is null));
-        var id = NewId();
-        var machines = rosters
-            .SelectMany(roster => roster.Machines.Where(machine => rule.Covers(roster.Cluster, machine.Groups)))
-            .DistinctBy(machine => machine.Id)
-            .ToDictionary(machine => machine.Id);
-        var installs = await history.Installs(new(from, now, null, null, int.MaxValue), withPackages: false);
-        var open = await history.Open();
-        var digest = Digest.Of(id, machines, installs, open.SelectMany(ofCluster => ofCluster), alerts, now);
+        var digest = await new TargetReports(GrainFactory, [rule], now).ReadDigest(NewId(), from, log, history);
         string[] aboutZone = rule.ZoneProblem(clock.LocalTimeZone) is { } problem ? [problem] : [];
         return digest with { Since = from, Until = now, Lines = [.. digest.Lines, .. aboutZone] };
     }

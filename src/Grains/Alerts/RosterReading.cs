@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -45,8 +46,21 @@ internal static class RosterReading
         DateTimeOffset now)
     {
         var groups = await grains.GroupsIn(cluster, rules);
+        cluster = await grains.ApplyPolicyOfVm(cluster);
         var roster = Roster.Of(cluster, id => groups.GetValueOrDefault(id, []), rules, holds, settings.AllowedDays, now);
         return roster.WithExploitedDays(settings.ExploitedDays);
+    }
+
+    // A machine's own grain does not know that the VM around it is ignored.
+    private static async Task<ClusterView> ApplyPolicyOfVm(this IGrainFactory grains, ClusterView cluster)
+    {
+        if (!cluster.Id.IsMachine || cluster.Nodes is not [{ Agent: { } agent, Host.SmbiosUuid: not null } node]
+            || await grains.Find(agent.Value, Sight.All) is not [{ Policy: UpdatePolicy.Ignored }])
+        {
+            return cluster;
+        }
+
+        return cluster with { Nodes = [ViewVerdicts.Ignore(node)] };
     }
 
     private static async Task<Dictionary<string, IReadOnlyList<string>>> GroupsIn(

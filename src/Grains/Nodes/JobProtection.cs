@@ -89,11 +89,12 @@ internal sealed class JobProtection(
             return job;
         }
 
+        order = order with { IsNightly = update.IsNightly };
         var query = new OperationQuery(OperationKind.Patch, 0, MaxTasksOfRun) { Mode = PatchMode.Apply, Target = update.Target };
         var tasks = await grains.GetGrain<IOperationsGrain>(0).List(query);
         var ofRun = tasks.Operations.Where(task => task.Batch is { } own && (own == batch || SecondTries.BatchAfter(own) == batch));
         JobId[] updates = [.. ofRun.Select(task => task.Id).Union([update.Id])];
-        return updates.Length > 1 ? job with { Protection = order with { SameBatch = updates } } : job;
+        return job with { Protection = updates.Length > 1 ? order with { SameBatch = updates } : order };
     }
 
     private async Task<ProtectionOrder?> CreateRestartOrder(OperationRecord restart)

@@ -49,7 +49,7 @@ internal sealed class JobRuleRefresher(
 
         var refusal = refreshed.Refusal
             ?? JobNeeds.Unmet(refreshed.Value!.Job, store.Key.Node, inventory.Latest.Report)
-            ?? await FindDispute(entry);
+            ?? await FindObstacle(entry);
         if (refusal is not null)
         {
             await results.RecordRefusal(entry, refusal);
@@ -67,7 +67,7 @@ internal sealed class JobRuleRefresher(
         }
     }
 
-    private async Task<Refusal?> FindDispute(OutboxEntry entry)
+    private async Task<Refusal?> FindObstacle(OutboxEntry entry)
     {
         if (entry.Job.Target is null)
         {
@@ -75,6 +75,6 @@ internal sealed class JobRuleRefresher(
         }
 
         var found = await grains.GetCluster(store.Key.Cluster).Find(entry.Operation.Target, machines: null);
-        return found is [var guest] ? guest.Dispute : null;
+        return found is [var guest] ? guest.Dispute ?? guest.RefuseByPolicy(entry.Operation.Work, entry.Operation.Origin) : null;
     }
 }

@@ -48,6 +48,11 @@ public static class OperationStart
             return watchOnly;
         }
 
+        if (target.RefuseByPolicy(order.Work, order.Origin) is { } byPolicy)
+        {
+            return byPolicy;
+        }
+
         // For a VM, what keeps its packages from being updated is not the reason.
         var isOfRelease = order.Work.IsOfRelease();
         if (isOfRelease && !(route.IsRefused && target.Guest?.Type is GuestType.Lxc) && ReleaseSource.Refused(target, now) is { } noUpgrade)
@@ -129,7 +134,8 @@ public static class OperationStart
             order = narrowed.Value;
         }
 
-        var pinned = await grains.PinDigests(order, target);
+        var aged = await grains.ApplyMinimumAge(order, target, rules, now);
+        var pinned = aged.IsRefused ? aged : await grains.PinDigests(aged.Value, target);
         if (pinned.IsRefused)
         {
             return pinned.Refusal;
@@ -248,6 +254,19 @@ public static class OperationStart
     /// <summary>The node that carries an operation out.</summary>
     public static INodeGrain NodeOf(this IGrainFactory grains, OperationRecord operation) =>
         grains.GetGrain<INodeGrain>(new NodeKey(operation.Cluster, operation.Node).ToString());
+
+    // The settings are read here because a cluster that can't read them shows its guests without any.
+    private static async Task<Outcome<PatchOrder>> ApplyMinimumAge(
+        this IGrainFactory grains, PatchOrder order, Target target, PatchSettings.Answers rules, DateTimeOffset now)
+    {
+        if (rules.Groups.GuestSettings is not { } scopes || !MinimumAge.AppliesTo(order))
+        {
+            return order;
+        }
+
+        var days = GuestScopes.Of(scopes, target, await grains.GroupsOf(rules.Groups.Rules, target)).MinimumAgeDays;
+        return MinimumAge.Limit(order, (target.Guest?.Updates ?? target.Node.Updates).Of(order.Source), days, now);
+    }
 
     private static bool DependsOnGuestSettings(PatchMode? mode, string source, PatchSettings.Answers rules) =>
         rules.Groups.GuestSettings is not null && (mode is PatchMode.Apply || UpdateSourceKind.Of(source).AsksRegistries);

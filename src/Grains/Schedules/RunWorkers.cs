@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Campaigns;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -76,6 +77,21 @@ internal sealed class RunWorkers(IGrainFactory grains, IOperationHistory history
 
             return host.Skip(outcome.Refusal) with { Work = null };
         });
+    }
+
+    /// <summary>Adds to the nodes of a planned run whether they reboot, and what that means for their guests.</summary>
+    public async Task<ScheduleRun> AddForecasts(ScheduleRun run)
+    {
+        if (run.Schedule.Campaign is not { } order)
+        {
+            return run;
+        }
+
+        var plans = await Portions.Ask(
+            run.Open.Select(host => host.Via.Cluster).Distinct(),
+            async cluster => (cluster, await grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value).Plan(order)));
+        var byCluster = plans.ToDictionary();
+        return run.WithOpen(host => PlanReport.AddForecast(host, byCluster[host.Via.Cluster]));
     }
 
     /// <summary>Reads the operations of the run's batches, or the patches of its hosts.</summary>

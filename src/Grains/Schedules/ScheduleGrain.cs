@@ -302,7 +302,8 @@ internal sealed partial class ScheduleGrain(
         var tested = await TestedByEarlierRing(run.Schedule);
         var operations = await Workers.Operations(run);
         var planned = RunPlans.Take(run, batch.Batch, operations, tested);
-        return State.With(RunPlans.Continue(planned, now, NewId));
+        var next = RunPlans.Continue(planned, now, NewId);
+        return State.With(next.Status is RunStatus.AwaitingApproval ? await Workers.AddForecasts(next) : next);
     }
 
     private async Task<PackageVersion[]?> TestedByEarlierRing(Schedule schedule)

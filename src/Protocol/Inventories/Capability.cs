@@ -72,6 +72,9 @@ public static class Capability
     /// <summary>Running a node's reboot from its own journal, undoing a drain by a deadline, and checking the node's health.</summary>
     public const string NodeUpdates = "node-updates";
 
+    /// <summary>Keeping earlier restore points and reusing a recent backup in a nightly run.</summary>
+    public const string NightlyUpdates = "nightly-updates";
+
     /// <summary>The most names in one list.</summary>
     public const int MaxCount = 200;
 
@@ -80,7 +83,7 @@ public static class Capability
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
         Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes, CephDaemons, ClientChecks, Reverts,
-        NodeUpdates,
+        NodeUpdates, NightlyUpdates,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

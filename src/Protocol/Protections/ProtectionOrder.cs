@@ -54,6 +54,10 @@ public sealed record ProtectionOrder(Protection Policy, string Owner)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HoldsServer { get; init; }
 
+    /// <summary>True in a nightly run. Earlier snapshots then stay until their date, and a backup of the last week is reused.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsNightly { get; init; }
+
     /// <summary>The guests that this one depends on, directly or through others; null when none is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Provider>? Providers { get; init; }

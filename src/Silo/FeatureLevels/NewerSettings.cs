@@ -32,9 +32,13 @@ public static class NewerSettings
         _ => null,
     };
 
-    /// <summary>Asks the gate for guest settings with <c>ask_registries</c>.</summary>
-    public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, GuestSettings settings) =>
-        settings.AskRegistries is null ? null : await grains.RefusedByOlderRelease("Setting ask_registries");
+    /// <summary>Asks the gate for guest settings with <c>ask_registries</c> or <c>minimum_age_days</c>.</summary>
+    public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, GuestSettings settings) => settings switch
+    {
+        { AskRegistries: not null } => await grains.RefusedByOlderRelease("Setting ask_registries"),
+        { MinimumAgeDays: not null } => await grains.RefusedByOlderRelease("Setting minimum_age_days"),
+        _ => null,
+    };
 
     /// <summary>Asks the gate for a target whose template has <c>{{secret}}</c>.</summary>
     public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, NotificationTarget target) =>

@@ -8,7 +8,7 @@ using NannyOrleans.Domain.Notifications;
 
 namespace NannyOrleans.Silo.Notifications;
 
-/// <summary>A message as plain text mail.</summary>
+/// <summary>Sends a message as email: plain text, and also HTML if it has a report.</summary>
 internal static class Mails
 {
     public static Uri? ServerOf(string text)
@@ -157,7 +157,7 @@ internal static class Mails
         {
             MessageId = $"{message.Id}@nannyorleans.invalid",
             Subject = $"NannyOrleans: {message.Title}",
-            Body = new TextPart("plain") { Text = $"{message.Text()}\n\n{target.Dashboard}{message.Page}\n" },
+            Body = CreateBody(target, message),
         };
         if (target.From is null)
         {
@@ -172,6 +172,17 @@ internal static class Mails
         mail.Headers.Add("Auto-Submitted", "auto-generated");
         mail.Prepare(EncodingConstraint.SevenBit);
         return mail;
+    }
+
+    private static MimeEntity CreateBody(NotificationTarget target, Message message)
+    {
+        var text = new TextPart("plain") { Text = $"{message.Text()}\n\n{target.Dashboard}{message.Page}\n" };
+        if (message.Report is null)
+        {
+            return text;
+        }
+
+        return new MultipartAlternative { text, new TextPart("html") { Text = ReportHtml.Render(message, target.Dashboard) } };
     }
 
     // One address that is gone must not silence the others.

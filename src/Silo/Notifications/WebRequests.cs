@@ -113,6 +113,7 @@ internal static partial class WebRequests
         message.Alerts,
         words.Server,
         since = message.Beginning(),
+        message.Report,
     };
 
     private static object Body(NotificationTarget target, Message message, string link)

@@ -18,6 +18,9 @@ public sealed class ComposeFileTests
         systemd-run --unit engine --property Delegate=yes dockerd
         timeout 60 sh -c 'until docker info >/dev/null 2>&1; do sleep 1; done'
         cp -r /opt/deploy /root/ && cd /root/deploy
+        # Inside this container, Docker can't raise the limit for open files.
+        sed -i -E "s/(soft|hard): [0-9]+/\1: $(ulimit -Hn)/g" compose.yaml
+        sed -i -E 's/maxconn [0-9]+/maxconn 500/' haproxy/haproxy.cfg
         docker load --input /opt/made/repo/nannyorleans_*_image.tar
         docker import -c 'ENV PATH=/usr/lib/postgresql/17/bin:/usr/bin' -c 'CMD ["start-postgres"]' /opt/made/debian.tar postgres:16
         docker import -c 'USER 99' -c 'CMD ["/usr/sbin/haproxy", "-W", "-db", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]' \

@@ -43,14 +43,6 @@ internal static class Moods
     public static IReadOnlyList<(string Name, Facet Facet)> Shown(Facets facets) =>
         [.. facets.All.Where(named => named.Name is not nameof(Facets.Vulnerabilities) || IsJudged(named.Facet))];
 
-    /// <summary>False where a grey ring would warn of nothing: the facet does not apply, or advisories are off for all machines.</summary>
-    public static bool HasMark(string name, Facet facet) => facet.State switch
-    {
-        FacetState.NotApplicable => facet.Code is FacetCode.NotCovered,
-        FacetState.Off => name is not nameof(Facets.Vulnerabilities),
-        _ => true,
-    };
-
     /// <summary>The state of a facet, as a person reads it.</summary>
     public static string WordOf(Facet facet) => IsNotCovered(facet) ? "Not covered" : WordOf(facet.State);
 

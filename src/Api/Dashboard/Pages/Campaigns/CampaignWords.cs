@@ -6,6 +6,7 @@ using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -16,6 +17,9 @@ namespace NannyOrleans.Api.Dashboard.Pages.Campaigns;
 /// <summary>A campaign's words, as the API and nannyctl spell them, and how they are meant.</summary>
 internal static partial class CampaignWords
 {
+    /// <summary>True for the update of a node that is alone, so that quorum, migration and order mean nothing.</summary>
+    public static bool IsStandalone(VotesView? votes, int nodes) => nodes is 1 && votes is { Expected: 1 };
+
     /// <summary>The word of a status, step, verdict or choice.</summary>
     public static string Of<T>(T value)
         where T : struct, Enum => JsonSerializer.Serialize(value).Trim('"');

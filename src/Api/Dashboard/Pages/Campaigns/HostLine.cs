@@ -262,6 +262,8 @@ public sealed record HostLine(
         };
     }
 
+    private bool IsStandalone => CampaignWords.IsStandalone(Campaign.Votes, Campaign.Nodes.Count);
+
     private string NameOf(HostPhase phase) => (phase, Campaign.Order.Mode) switch
     {
         (HostPhase.UpdateGuests, PatchMode.DryRun) => "Check guests for updates",
@@ -270,8 +272,9 @@ public sealed record HostLine(
         (HostPhase.UpdateHost, _) => "Update host",
         (HostPhase.Restart, _) when Campaign.Order.ByHand => "Your work",
         (HostPhase.Restart, _) when Host.RestartedDaemons is not null => "Restart Ceph",
-        (HostPhase.MoveGuests, _) => "Move guests",
-        (HostPhase.MoveBack, _) => "Move back",
+        (HostPhase.Restart, _) => "Reboot",
+        (HostPhase.MoveGuests, _) => IsStandalone ? "Shut down guests" : "Migrate guests",
+        (HostPhase.MoveBack, _) => IsStandalone ? "Start guests" : "Migrate back",
         _ => phase.ToString(),
     };
 
@@ -281,7 +284,8 @@ public sealed record HostLine(
         HostPhase.UpdateHost when Host.Unchanged => "no updates",
         HostPhase.MoveGuests or HostPhase.MoveBack when Host.Guests is { } moves => Show.Count(moves.Count, "guest"),
         HostPhase.Restart when Host.RestartedDaemons is { } daemons => string.Join(", ", daemons),
-        HostPhase.Restart when Host.Kernel is not null && Plan?.FallbackKernel is { } before && before != Host.Kernel => "new kernel",
+        HostPhase.Restart when Host.Kernel is not null && Plan?.FallbackKernel is { } before && before != Host.Kernel =>
+            $"kernel {Show.Line(Host.Kernel, 40)}",
         _ => null,
     };
 

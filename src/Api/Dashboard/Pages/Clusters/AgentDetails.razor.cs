@@ -42,7 +42,6 @@ public partial class AgentDetails
     private AgentRow? row;
     private AgentTable? guests;
     private string? console;
-    private (string Package, string Diagnosis)? changelog;
     private bool isSending;
 
     /// <summary>Its id, or any short form of it.</summary>
@@ -217,18 +216,6 @@ public partial class AgentDetails
         }
     }
 
-    private async Task ReadChangelog(string package)
-    {
-        if (changelog?.Package == package)
-        {
-            changelog = null;
-            return;
-        }
-
-        var answer = await Do(HttpMethod.Post, $"{Api}/diagnose?changelog={Uri.EscapeDataString(package)}");
-        changelog = answer.IsOk ? (package, answer.Read().GetProperty("id").GetString()!) : null;
-    }
-
     private async Task InstallWith()
     {
         var title = $"Install updates on {AgentRow.NameOf(row!)}";
@@ -332,10 +319,13 @@ public partial class AgentDetails
     private async Task Restart()
     {
         var name = AgentRow.NameOf(row!);
-        var effects = row is HostRow
-            ? "All guests on this host go down with it, and its cluster is without its vote meanwhile. "
-                + "A rolling update restarts hosts one by one and keeps quorum."
-            : "It is shut down and started again. What runs in it is interrupted.";
+        var effects = row switch
+        {
+            HostRow { IsStandalone: true } => "All its guests are down until it is back, which usually takes about 5 minutes.",
+            HostRow => "All guests on this node go down with it, and the cluster loses its vote meanwhile. "
+                + "A rolling update migrates them first, and keeps quorum.",
+            _ => "It is shut down and started again, which interrupts everything that runs in it.",
+        };
         if (!await Dialogs.Confirm($"Restart {name}?", effects, "Restart", dangerous: true))
         {
             return;
@@ -357,6 +347,8 @@ public partial class AgentDetails
         Client.Send(HttpMethod.Post, "/api/reboots", new RebootRequest(row!.Id, "asked for on the dashboard") { Force = force });
 
     private async Task Diagnose() => await Follow(await Client.Send(HttpMethod.Post, $"{Api}/diagnose", new { }), PageOfTask);
+
+    private Task SetPolicy(string? policy) => Do(HttpMethod.Patch, Api, new { update_policy = policy }, "The update policy is saved.");
 
     private async Task Describe()
     {

@@ -2,6 +2,7 @@ using NannyOrleans.Api.Dashboard.Pages.Schedules;
 using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Protocol.Protections;
 
@@ -44,7 +45,8 @@ public sealed record FirstSteps(Protection Protection, IReadOnlyList<ScheduleVie
 
     /// <summary>A schedule that installs updates on guests or other machines; null for none.</summary>
     public ScheduleView? Updating =>
-        Schedules.FirstOrDefault(schedule => schedule is { Spec.Action: "patch-guests" or "patch-machines", Next: not null });
+        Schedules.OrderBy(schedule => schedule.Spec.Options?.ContainsKey(NightlyRuns.Option) is true)
+            .FirstOrDefault(schedule => schedule is { Spec.Action: "patch-guests" or "patch-machines", Next: not null });
 
     /// <summary>True when the steps after the first host are done.</summary>
     public bool AreDone => HasSundays && HasDecidedOnCoverage && Targets.Count > 0 && HasDecidedOnAdvisories;

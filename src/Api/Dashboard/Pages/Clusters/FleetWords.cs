@@ -7,9 +7,12 @@ namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 /// <summary>The whole fleet in a few words. What is not checked is named, and is never a zero.</summary>
 internal static class FleetWords
 {
+    /// <summary>The figure of a facet that no machine has.</summary>
+    public const string DoesNotApply = "Does not apply";
+
     /// <summary>The machines by verdict, with those that are not covered among the unknown; null when that is not known.</summary>
     public static VerdictCounts? VerdictsOf(VerdictCounts? covered, MachineTally? tally) =>
-        covered is null ? null : covered with { Unknown = covered.Unknown + (tally?.NotCovered ?? 0) };
+        covered is null ? null : covered with { Unknown = covered.Unknown + (tally?.NotCovered + tally?.Ignored ?? 0) };
 
     /// <summary>How many machines are counted.</summary>
     public static int Total(VerdictCounts counts) => counts.Fine + counts.NeedsWork + counts.Urgent + counts.Unknown;
@@ -22,23 +25,6 @@ internal static class FleetWords
         { Unknown: 0, Fine: > 0 } => Mood.Good,
         _ => Mood.Unknown,
     };
-
-    /// <summary>The headline.</summary>
-    public static string Headline(VerdictCounts counts)
-    {
-        var all = Total(counts);
-        if (counts.Unknown == all)
-        {
-            return "No machine is checked yet";
-        }
-
-        if (counts.Fine == all)
-        {
-            return all is 1 ? "The machine is fine" : $"All {Show.Number(all)} machines are fine";
-        }
-
-        return $"{Show.Number(counts.Fine)} of {Show.Count(all, "machine")} {(counts.Fine is 1 || all is 1 ? "is" : "are")} fine";
-    }
 
     /// <summary>What the head says until a check has succeeded; null after that.</summary>
     public static string? FirstCheck(FleetSummary fleet, bool hasFailed) => fleet switch
@@ -65,9 +51,21 @@ internal static class FleetWords
             Counted(tally.Others, "machine with its own agent", "machines with their own agent"));
     }
 
-    /// <summary>The figures of each facet, in the order of the marks.</summary>
-    public static FleetFacet[] Facets(MachineTally tally, PatchCounts patches) =>
-        [OfPackages(tally, patches), OfApplications(tally), OfVulnerabilities(tally), OfRestart(tally.Restart), OfRelease(tally.Release)];
+    /// <summary>The figures of each facet.</summary>
+    public static FleetFacet[] Facets(MachineTally all, PatchCounts patches)
+    {
+        // The headline counts the stopped guests. Here they would keep a facet grey for ever.
+        var tally = all with
+        {
+            Packages = Without(all.Packages, all.Stopped.Packages),
+            Applications = Without(all.Applications, all.Stopped.Applications),
+            Vulnerabilities = Without(all.Vulnerabilities, all.Stopped.Vulnerabilities),
+        };
+        var releases = Without(all.Release, all.Stopped.Release);
+        return [OfPackages(tally, patches), OfApplications(tally), OfVulnerabilities(tally), OfRestart(tally.Restart), OfRelease(releases)];
+
+        static VerdictCounts Without(VerdictCounts counts, int stopped) => counts with { Unknown = counts.Unknown - stopped };
+    }
 
     private static FleetFacet OfVulnerabilities(MachineTally tally)
     {
@@ -158,7 +156,7 @@ internal static class FleetWords
 
     private static FleetFacet WithoutWork(FleetFacet facet, VerdictCounts counts, string allFine) => counts switch
     {
-        { Fine: 0, Unknown: 0 } => facet with { Figure = "Does not apply" },
+        { Fine: 0, Unknown: 0 } => facet with { Figure = DoesNotApply },
         { Fine: 0 } => facet with { Figure = "Not checked", Detail = Show.Count(counts.Unknown, "machine") },
         { Unknown: 0 } => facet with { Figure = allFine, Detail = Show.Count(counts.Fine, "machine") },
         _ => facet with { Figure = Show.Count(counts.Fine, "machine is fine", "machines are fine"), Detail = NotChecked(counts) },

@@ -48,7 +48,7 @@ internal static class MachineWords
             FacetCode.Pending when facets.Applications.Code is FacetCode.Pending =>
                 $"It lacks {worst.Summary}. It also has {facets.Applications.Summary.Split(", ")[0]}.",
             FacetCode.Pending => $"It lacks {worst.Summary}.",
-            FacetCode.Worse => "It is worse since an update.",
+            FacetCode.Worse => "It has been failing its health checks since an update.",
             FacetCode.RestartNeeded => "It needs a restart.",
             FacetCode.OldCode => $"It runs {worst.Summary}.",
             FacetCode.NoFixes => "Its repositories can't bring all fixes.",
@@ -62,7 +62,8 @@ internal static class MachineWords
     {
         GuestRow { ProxmoxType: "lxc" } guest => $"Container {guest.ProxmoxVmid} on {Show.Line(row.ProxmoxNodeName, 60)}",
         GuestRow guest => $"VM {guest.ProxmoxVmid} on {Show.Line(row.ProxmoxNodeName, 60)}",
-        HostRow => $"Host of {Show.Line(row.ProxmoxCluster, 60)}",
+        HostRow { IsStandalone: true } => "Standalone node",
+        HostRow => $"Node of {Show.Line(row.ProxmoxCluster, 60)}",
         MachineRow { ProxmoxVm: not null } => "VM with its own agent",
         _ => "Machine outside Proxmox VE",
     };

@@ -20,7 +20,7 @@ using NannyOrleans.Grains.Changes;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 
-/// <summary>The first page: how many machines are fine, what needs a person, what runs next, and the fleet as a map.</summary>
+/// <summary>The first page: whether anything needs attention, the last report, what runs next, and the fleet as a map.</summary>
 public partial class Overview : IDisposable
 {
     private const int MostNeeds = 6;
@@ -44,6 +44,7 @@ public partial class Overview : IDisposable
     private readonly Reading<IReadOnlyList<PatchView>> running = new();
     private readonly Reading<IReadOnlyList<PlannedBatch>> planned = new();
     private readonly Reading<ProtectionView[]> protections = new();
+    private readonly Reading<LastReportView> lastReport = new();
     private readonly Reading<CoverageView> coverage = new();
     private readonly Reading<TargetView[]> targets = new();
     private readonly Reading<Domain.Vulnerabilities.AdvisoryStatus> advisories = new();
@@ -103,7 +104,7 @@ public partial class Overview : IDisposable
     private string? Unread => UnreadNeeds ?? OwnProblem?.All;
 
     private ApiProblem? OwnProblem => WorstClusters.Problem ?? OpenCampaigns.Problem ?? AllSchedules.Problem ?? failed.Problem
-        ?? running.Problem ?? planned.Problem ?? protections.Problem ?? targets.Problem;
+        ?? running.Problem ?? planned.Problem ?? protections.Problem ?? targets.Problem ?? lastReport.Problem;
 
     private FirstSteps? Steps
     {
@@ -227,7 +228,7 @@ public partial class Overview : IDisposable
 
         areSettingsOld = false;
         settingsReadAt = Clock.GetTimestamp();
-        var schedules = Read(AllSchedules, "/api/schedules");
+        var schedules = Task.WhenAll(Read(AllSchedules, "/api/schedules"), Read(lastReport, "/api/last-report"));
         if (!MayStart)
         {
             await schedules;
@@ -310,7 +311,7 @@ public partial class Overview : IDisposable
     // Two batches, since one with all sources could have more tasks than a batch may have.
     private async Task CheckAll()
     {
-        const string WithApplications = $"other_update_status!=null&&{Running}";
+        const string WithApplications = $"other_update_status!=null&&update_status!=null&&{Running}";
         var packages = new PatchRequest(Mode: "dry-run") { Filter = $"update_status!=null&&{Running}" };
         var answer = await Client.Send(HttpMethod.Post, "/api/patches", packages);
         if (answer.IsOk && await Client.Get(AgentRows.First(WithApplications, 1)) is not { IsOk: true, Total: 0 })

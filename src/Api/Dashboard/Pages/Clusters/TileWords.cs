@@ -1,5 +1,7 @@
 using NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
+using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
@@ -20,6 +22,11 @@ internal static class TileWords
             return "Not checked";
         }
 
+        if (row.UpdatePolicy is UpdatePolicy.Ignored || MachineState.IsDown(row))
+        {
+            return MachineState.Describe(row).Word;
+        }
+
         if (facets.Verdict is FacetState.Fine)
         {
             return null;
@@ -33,6 +40,7 @@ internal static class TileWords
 
         return worst.Code switch
         {
+            _ when MachineState.IsWaiting(row) && facets.Packages.NeedsWork => Show.Count(row.PendingUpdates ?? 0, "update"),
             FacetCode.Exploited => "Exploited vulnerability",
             _ when name is nameof(Facets.Vulnerabilities) => Wording.Capital(FindingWords.CauseOf(worst)),
             FacetCode.NotCovered => $"Not covered: {worst.Summary}",

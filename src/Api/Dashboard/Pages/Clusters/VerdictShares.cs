@@ -8,10 +8,14 @@ internal static class VerdictShares
     /// <summary>The parts of a whole of 100, from fine to unknown. One urgent machine among ten thousand can still be seen.</summary>
     /// <param name="counts">The machines.</param>
     /// <param name="least">About the smallest size of a part.</param>
-    public static IReadOnlyList<VerdictShare> Of(VerdictCounts counts, double least)
+    /// <param name="scheduled">How many of the machines with pending work get a part of their own.</param>
+    public static IReadOnlyList<VerdictShare> Of(VerdictCounts counts, double least, int scheduled = 0)
     {
         (string Class, int Machines)[] all =
-            [("fine", counts.Fine), ("work", counts.NeedsWork), ("urgent", counts.Urgent), ("none", counts.Unknown)];
+        [
+            ("fine", counts.Fine), ("running", scheduled), ("work", counts.NeedsWork - scheduled), ("urgent", counts.Urgent),
+            ("none", counts.Unknown),
+        ];
         var present = all.Where(part => part.Machines > 0).ToArray();
         var sizes = present.Select(part => Math.Max(least, 100.0 * part.Machines / FleetWords.Total(counts))).ToArray();
         var shares = new List<VerdictShare>();

@@ -20,7 +20,8 @@ public sealed class FleetUpdates
 {
     /// <summary>A filter: what may have something to install. A rolling update is for hosts, since it keeps their quorum.</summary>
     public const string Candidates =
-        "proxmox_role!='host'&&watch_only==false&&(update_status=='pending'||other_updates>0||applications_state=='needs-work')";
+        "proxmox_role!='host'&&watch_only==false&&update_policy!='ignored'"
+        + "&&(update_status=='pending'||other_updates>0||applications_state=='needs-work')";
 
     private const int MostListed = 100;
     private const int PerPage = 1000;

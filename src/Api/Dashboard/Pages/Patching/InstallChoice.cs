@@ -13,6 +13,9 @@ namespace NannyOrleans.Api.Dashboard.Pages.Patching;
 /// <param name="SecurityOnly">Whether only security updates are installed.</param>
 public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool SecurityOnly)
 {
+    /// <summary>The switch that restarts services.</summary>
+    public const string RestartServices = "restart_services";
+
     /// <summary>The fields of the <see cref="PatchOptions.Switches"/> that are on.</summary>
     public IReadOnlyList<string> Switches { get; init; } = [];
 
@@ -36,6 +39,10 @@ public sealed record InstallChoice(IReadOnlyList<string> Exclusions, bool Securi
 
     /// <summary>Whether it is all there is, without any option.</summary>
     public bool IsPlain => this is { Exclusions.Count: 0, SecurityOnly: false, Switches.Count: 0, Packages: null, StartAt: null };
+
+    /// <summary>The choice that closes vulnerabilities, which takes a restart of services. Those of a node are never restarted.</summary>
+    public static InstallChoice ForFixes(IReadOnlyList<string>? packages, bool isForHost) =>
+        new([], SecurityOnly: false) { Packages = packages, Switches = isForHost ? [] : [RestartServices] };
 
     /// <summary>The choice behind an earlier patch, without the holds of that time: the server adds those of today.</summary>
     public static InstallChoice Of(PatchView patch) =>

@@ -7,6 +7,8 @@ using NannyOrleans.Contracts.Groups;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Updates;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Patching;
@@ -259,4 +261,7 @@ public partial class UpdatesPage
         query["page"] = null;
         return Navigation.GetUriWithQueryParameters(query);
     }
+
+    private static string? FindReleaseNotes(PendingUpdate update) =>
+        UpdateSourceKind.Of(update.Source).AsksRegistries ? ReleaseNotes.FindAddress(repository: null, update.Origin) : null;
 }

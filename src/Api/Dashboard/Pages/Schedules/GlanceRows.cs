@@ -11,11 +11,12 @@ using NannyOrleans.Domain.Schedules;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Schedules;
 
-/// <summary>Makes the rows of "Scheduled runs": the last run, what runs now, and what comes, in the order of time.</summary>
+/// <summary>Makes the rows of "Scheduled runs": what runs now and what comes, in the order of time.</summary>
 /// <param name="zone">Where the reader is.</param>
 internal sealed class GlanceRows(TimeZoneInfo zone)
 {
     private const int MostOfAKind = 2;
+    private const int MostComing = 4;
     private const string Now = "Now";
     private const string Next = "Next";
 
@@ -37,7 +38,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
     /// <summary>The installations and checks that start later.</summary>
     public IReadOnlyList<PlannedBatch> Planned { get; init; } = [];
 
-    // A daily check would always be the last run and the next one.
+    // A daily check would always be the next run.
     private IReadOnlyList<ScheduleView> Main =>
         Schedules.Where(schedule => schedule.Spec.Action is not "check").ToArray() is [_, ..] changing ? changing : Schedules;
 
@@ -47,18 +48,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
         GlanceRow[] coming = [.. NextRuns(), .. Frozen(), .. Planned.OrderBy(batch => batch.StartAt).Take(MostOfAKind).Select(OfPlanned)];
         var first = coming.Where(row => row.Label is Next).MinBy(row => row.At);
         var ordered = coming.OrderBy(row => row.At).Select(row => row.Label is Next && row != first ? row with { Label = "Later" } : row);
-        return [.. Last(), .. Running(), .. Stopped(), .. ordered.Select(row => row with { IsAhead = row.Label is Next })];
-    }
-
-    private IEnumerable<GlanceRow> Last()
-    {
-        if (Main.Where(schedule => schedule.Last is not null).MaxBy(schedule => schedule.Last!.Start) is { Last: { } run } newest)
-        {
-            yield return new(Time(run.Start), $"{NameOf(newest)}: {run.Text}", "Last", PageOf(newest))
-            {
-                Mood = ScheduleWords.State(run).Mood,
-            };
-        }
+        return [.. Running(), .. Stopped(), .. ordered.Select(row => row with { IsAhead = row.Label is Next })];
     }
 
     private IEnumerable<GlanceRow> Running()
@@ -111,7 +101,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
     }
 
     private IEnumerable<GlanceRow> NextRuns() => Main.Where(schedule => schedule.Notice is null).Select(OfNext).OfType<GlanceRow>()
-        .OrderBy(row => row.At).Take(MostOfAKind);
+        .OrderBy(row => row.At).Take(MostComing);
 
     private GlanceRow? OfNext(ScheduleView schedule)
     {

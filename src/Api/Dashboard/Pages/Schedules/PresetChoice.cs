@@ -1,5 +1,7 @@
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Contracts.Schedules;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Schedules;
 
@@ -21,7 +23,7 @@ public sealed record PresetChoice(PresetRequest Request, WhenChoice Guests)
     }
 
     /// <summary>True for the name of a schedule that the preset creates.</summary>
-    public static bool IsPreset(string schedule) => schedule is "guests" or "hosts" or "restarts";
+    public static bool IsPreset(string schedule) => schedule is "guests" or "hosts" or "restarts" or Coverage.NightlyName;
 
     /// <summary>Creates the schedules and moves the new ones to the chosen time. Returns the first failure, if any.</summary>
     public async Task<ApiAnswer> Create(IDashboardClient client, IReadOnlyList<ScheduleView> existing)
@@ -39,6 +41,7 @@ public sealed record PresetChoice(PresetRequest Request, WhenChoice Guests)
             {
                 "hosts" => Hosts,
                 "restarts" => Restarts,
+                Coverage.NightlyName => Guests with { Every = "day", At = Guests.At.Add(-NightlyRuns.Lead) },
                 _ => Guests,
             };
             var moved = await client.Send(HttpMethod.Put, $"/api/schedules/{schedule.Name}", schedule.Spec with { When = when.Text });

@@ -39,6 +39,13 @@ internal static class ScheduleWords
 
     public static string Time(DateTimeOffset at, TimeZoneInfo? zone) => LocalTime.Moment(at, zone);
 
+    /// <summary>A time such as "Sunday 03:00", with its date once the weekday alone would be ambiguous.</summary>
+    public static string Soon(DateTimeOffset at, DateTimeOffset now, TimeZoneInfo? zone)
+    {
+        var format = at - now < TimeSpan.FromDays(6) ? "dddd HH:mm" : "dddd d MMM HH:mm";
+        return TimeZoneInfo.ConvertTime(at, zone ?? TimeZoneInfo.Utc).ToString(format, CultureInfo.InvariantCulture);
+    }
+
     /// <summary>The time alone, where its day is shown beside it.</summary>
     public static string Clock(DateTimeOffset at, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTime(at, zone).ToString("HH:mm", CultureInfo.InvariantCulture);
@@ -104,6 +111,11 @@ internal static class ScheduleWords
         if (IsOn(ExploitedFixes.Option))
         {
             yield return "fixes of exploited vulnerabilities only";
+        }
+
+        if (IsOn(NightlyRuns.Option))
+        {
+            yield return "keeps the weekly restore points";
         }
 
         if (IsOn("restart_services"))

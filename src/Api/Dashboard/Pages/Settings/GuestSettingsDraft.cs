@@ -1,3 +1,4 @@
+using System.Globalization;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Readers;
@@ -15,6 +16,8 @@ public sealed class GuestSettingsDraft(GuestSettings start)
 
     internal string? AskRegistries { get; set; } = $"{start.AskRegistries}";
 
+    internal string? MinimumAgeDays { get; set; } = $"{start.MinimumAgeDays}";
+
     internal List<ApplicationDraft> Applications { get; } = [.. (start.Applications ?? []).Select(known => new ApplicationDraft(known))];
 
     internal CommandDraft Before { get; } = new("before", start.Before);
@@ -28,6 +31,7 @@ public sealed class GuestSettingsDraft(GuestSettings start)
         AllowCommands = bool.TryParse(AllowCommands, out var allows) ? allows : null,
         AskForges = bool.TryParse(AskForges, out var asks) ? asks : null,
         AskRegistries = bool.TryParse(AskRegistries, out var compares) ? compares : null,
+        MinimumAgeDays = int.TryParse(MinimumAgeDays, CultureInfo.InvariantCulture, out var days) ? days : null,
         Applications = [.. Applications.Select(application => application.Read())],
         Before = Before.Read(errors),
         After = After.Read(errors),

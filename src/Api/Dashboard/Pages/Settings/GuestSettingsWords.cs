@@ -1,3 +1,4 @@
+using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
@@ -89,6 +90,11 @@ internal static class GuestSettingsWords
         if (settings.AskRegistries is { } compares)
         {
             yield return ("ask_registries", compares ? "Registries are asked for newer images." : "Registries are not asked.");
+        }
+
+        if (settings.MinimumAgeDays is > 0 and var days)
+        {
+            yield return ("minimum_age_days", $"New images and applications wait {Show.Count(days, "day")}.");
         }
 
         foreach (var application in settings.Applications ?? [])

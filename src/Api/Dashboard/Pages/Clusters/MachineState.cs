@@ -1,0 +1,31 @@
+using NannyOrleans.Api.Dashboard.Pages.Schedules;
+using NannyOrleans.Api.Dashboard.Shell;
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
+
+/// <summary>The state of a machine as a user thinks of it: its verdict, refined by its policy and its schedules.</summary>
+internal static class MachineState
+{
+    public static bool IsDown(AgentRow row) =>
+        row is { UpdateStatus: not null, UpdateFailure.Code: JobCode.ProbeFailed or JobCode.WorseAfterRun };
+
+    public static bool IsWaiting(AgentRow row) =>
+        row is { Scheduled: not null, Facets.Verdict: FacetState.NeedsWork, InstallFailure: null };
+
+    public static (string Word, Mood Mood) Describe(AgentRow row) => row switch
+    {
+        { UpdatePolicy: UpdatePolicy.Ignored } => ("Ignored", Mood.Neutral),
+        _ when IsDown(row) => ("Down", Mood.Bad),
+        _ when IsWaiting(row) => ("Scheduled", Mood.Waiting),
+        { Facets.Packages: var packages } when Moods.IsNotCovered(packages) => (Moods.WordOf(packages), Mood.Unknown),
+        _ => (Moods.WordOf(row.Facets?.Verdict), Moods.Of(row.Facets?.Verdict)),
+    };
+
+    /// <summary>Such as <c>scheduled for Sunday 03:00</c>.</summary>
+    public static string DescribeWait(ScheduledWork work, DateTimeOffset now, TimeZoneInfo? zone) =>
+        $"scheduled for {ScheduleWords.Soon(work.At, now, zone)}";
+}

@@ -1,0 +1,143 @@
+using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Protocol.Ids;
+
+namespace NannyOrleans.Domain.Schedules;
+
+/// <summary>
+/// Finds the maintenance windows that a machine's pending work is waiting for. It needs only the machine's row, so a page of a large
+/// fleet costs no more than a small one. Whatever a row can't tell counts as not scheduled.
+/// </summary>
+public sealed class ScheduleOutlook(ScheduleBook book, GroupRules rules, IReadOnlyList<ClusterBrief> clusters, DateTimeOffset now)
+{
+    /// <summary>Two first Saturdays may be five weeks apart. Work that waits longer does not count as scheduled.</summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromDays(37);
+
+    private readonly Dictionary<JobId, Func<AgentRow, bool>> filters = [];
+    private readonly Dictionary<(JobId, DateTimeOffset), (Period Window, IReadOnlyList<ActiveFreeze> Freezes)[]> windows = [];
+
+    /// <summary>True when a machine has updates that are not held, or needs a restart.</summary>
+    public static bool HasWork(AgentRow row) => LacksPackages(row) || row.Facets is { Restart.NeedsWork: true } || LacksApplications(row);
+
+    /// <summary>Returns when schedules will have done all that a machine needs; null if it needs nothing, or more than they do.</summary>
+    public ScheduledWork? Find(AgentRow row)
+    {
+        if (!HasWork(row) || ListSchedules(row) is not [_, ..] schedules)
+        {
+            return null;
+        }
+
+        var needs = new List<ScheduledWork?>();
+        ScheduledWork? security = null;
+        if (LacksPackages(row))
+        {
+            security = row.SecurityUpdates > 0 ? FindFirst(schedule => InstallsPackages(schedule, isForSecurity: true), now) : null;
+            var isAllForSecurity = row.SecurityUpdates >= row.PendingUpdates;
+            needs.Add(isAllForSecurity ? security : FindFirst(schedule => InstallsPackages(schedule, isForSecurity: false), now));
+        }
+
+        if (LacksApplications(row))
+        {
+            var due = row.OtherUpdatesDueAt > now ? row.OtherUpdatesDueAt.Value : now;
+            needs.Add(row.OtherUpdates > 0 ? FindFirst(InstallsApplications, due) : null);
+        }
+
+        if (row.Facets!.Restart.NeedsWork)
+        {
+            needs.Add(FindFirst(schedule => schedule.Restarts(row.Facets.Restart), now));
+        }
+
+        if (needs.Contains(null))
+        {
+            return null;
+        }
+
+        var last = needs.MaxBy(work => work!.At)!;
+        return last with { SecurityAt = security?.At < last.At ? security.At : null };
+
+        ScheduledWork? FindFirst(Func<Schedule, bool> doesIt, DateTimeOffset after) =>
+            schedules.Where(doesIt).Select(schedule => FindWindow(schedule, row, after)).OfType<ScheduledWork>().MinBy(work => work.At);
+    }
+
+    /// <summary>True when a machine has work that its owner expects to happen by itself, but that no schedule will do.</summary>
+    public bool IsUncovered(AgentRow row) =>
+        HasWork(row) && row is { UpdatePolicy: UpdatePolicy.Automatic, WatchOnly: false } && Find(row) is null
+        && !ListSchedules(row).Any(schedule => schedule.Follows is not null); // its updates come when the ring has tested them
+
+    private static bool LacksPackages(AgentRow row) =>
+        row.Facets?.Packages.Code is FacetCode.Pending && row.PendingUpdates > row.HeldUpdates;
+
+    private static bool LacksApplications(AgentRow row) => row.Facets?.Applications.Code is FacetCode.Pending;
+
+    private static bool InstallsPackages(Schedule schedule, bool isForSecurity) =>
+        schedule.InstallsAll(isForSecurity) && schedule.Patch.SourceNames().Contains(SourceName.Packages);
+
+    private static bool InstallsApplications(Schedule schedule) =>
+        schedule.InstallsAll(isForSecurity: false) && schedule.Patch.SourceNames().Any(source => source is not SourceName.Packages);
+
+    private static bool IsOfKind(Schedule schedule, AgentRow row) => schedule.Action switch
+    {
+        ScheduleAction.PatchGuests => row is GuestRow or MachineRow { ProxmoxVm: not null },
+        ScheduleAction.PatchMachines => row is MachineRow { ProxmoxVm: null },
+        ScheduleAction.Reboot => row is not HostRow,
+        ScheduleAction.Campaign => row is HostRow && schedule.Campaign!.Nodes?.Any(node => node.Value == row.ProxmoxNodeName) is not false,
+        _ => false,
+    };
+
+    private Schedule[] ListSchedules(AgentRow row)
+    {
+        var isDown = row.Facets is { Packages.Code: FacetCode.Worse } or { Applications.Code: FacetCode.Worse };
+        if (book.PausedBy is not null || isDown || row is not { UpdatePolicy: UpdatePolicy.Automatic, WatchOnly: false })
+        {
+            return [];
+        }
+
+        var isOnlyChecked = row is GuestRow { GuestAgent: "checks" };
+        return isOnlyChecked ? [] : [.. book.Schedules.Where(schedule => IsOfKind(schedule, row) && Selects(schedule, row))];
+    }
+
+    private bool Selects(Schedule schedule, AgentRow row)
+    {
+        if (!filters.TryGetValue(schedule.Id, out var filter))
+        {
+            filters[schedule.Id] = filter = RunTargets.FilterOf(schedule) ?? (_ => true);
+        }
+
+        return schedule.Enabled && (row.Status is not "stopped" || schedule.Patch.StartStopped)
+            && (schedule.Clusters is [] || (FindCluster(row) is { } cluster && schedule.Clusters.Contains(cluster)))
+            && (schedule.Groups is [] || schedule.Groups.Intersect(rules.Of(row)).Any())
+            && filter(row);
+    }
+
+    private ScheduledWork? FindWindow(Schedule schedule, AgentRow row, DateTimeOffset after)
+    {
+        const int MaxWindows = 40;
+        if (!windows.TryGetValue((schedule.Id, after), out var coming))
+        {
+            var periods = schedule.WindowsAfter(after).Take(MaxWindows).TakeWhile(window => window.Start - after <= LongestWait);
+            windows[(schedule.Id, after)] = coming = [.. periods.Select(window => (window, book.ActiveFreezes(schedule, window, now)))];
+        }
+
+        var open = coming.FirstOrDefault(one => !one.Freezes.Any(active => active.From <= one.Window.Start && Covers(active.Freeze, row)));
+        return open.Window is { } first ? new(first.Start, schedule.Name, schedule.ApprovalLead is not null) : null;
+    }
+
+    // The groups of a node's guests count for the node, and those of a VM for its agent, but their rows don't have them.
+    private bool Covers(Freeze freeze, AgentRow row) =>
+        (freeze.Groups is [] || row is not GuestRow || freeze.Groups.Intersect(rules.Of(row)).Any())
+        && (freeze.Clusters is [] || FindCluster(row) is not { } cluster || freeze.Clusters.Contains(cluster));
+
+    private ClusterId? FindCluster(AgentRow row)
+    {
+        if (row is not HostRow)
+        {
+            return Targets.Targets.ClusterOf((row as MachineRow)?.ProxmoxVm ?? row.Id);
+        }
+
+        return clusters.Where(cluster => cluster.Name == row.ProxmoxCluster).Take(2).ToArray() is [var only] ? only.Id : null;
+    }
+}
