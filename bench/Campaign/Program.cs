@@ -26,7 +26,7 @@ using (var server = await BenchServer.Start())
 
     await campaign.Ready(Hosts, Containers, running: Containers); // they have started with their hosts
     var drained = await campaign.Walk(Order("always"));
-    Figures.Say($"{Hosts} hosts, all rebooted, {Containers} containers move away and home:");
+    Figures.Say($"{Hosts} hosts, all rebooted, {Containers} containers migrate away and home:");
     drained.Print();
 
     await lab.Verb("ha", "add", "100");

@@ -29,7 +29,7 @@ try
         await agent.ReportMetrics();
     }
 
-    Figures.Say($"{nodes} hosts with {GuestsPerNode} guests each");
+    Figures.Say($"{nodes} nodes with {GuestsPerNode} guests each");
 
     // A day's looks, which are dry runs, in as little time as they take: what they cost is the same, spread over the day.
     var (looked, cost) = await LookForUpdates(server);
@@ -86,7 +86,7 @@ try
         }
     }
 
-    Figures.Say($"the list of all {nodes * (GuestsPerNode + 1)} guests and hosts: interactive p50 {list.At(50):F0} ms, p95 {list.At(95):F0} ms; a jump to its end p50 {jump.At(50):F0} ms, p95 {jump.At(95):F0} ms");
+    Figures.Say($"the list of all {nodes * (GuestsPerNode + 1)} guests and nodes: interactive p50 {list.At(50):F0} ms, p95 {list.At(95):F0} ms; a jump to its end p50 {jump.At(50):F0} ms, p95 {jump.At(95):F0} ms");
 
     await Task.WhenAll(agents.Select(agent => agent.ReportMetrics())); // hosts that fall silent now would be news
     await Collector.Collect(server.Pid);

@@ -25,7 +25,7 @@ public sealed class AlertPageTests(Installation installation)
         var fingerprint = BitConverter.ToString(certificate.GetCertHash(HashAlgorithmName.SHA256)).Replace('-', ':');
         var card = page.GetByRole(AriaRole.Listitem, new() { Name = "Target mail" });
         await tab.Visit("/notifications");
-        await Click("Mail");
+        await Click("Email");
         await Fill("To", "me@example.org");
         await Fill("SMTP server", $"starttls://localhost:{world.MailPort}");
         await Fill("User", "me");
@@ -78,7 +78,7 @@ public sealed class AlertPageTests(Installation installation)
         await Click("ntfy");
         await Fill("Topic address", $"{world.Web}/ntfy/homelab");
         await SaveAndTest("ntfy", "Delivered: 200 OK, message r1");
-        await Click("Mail");
+        await Click("Email");
         await Fill("To", "me@example.org");
         await Fill("SMTP server", $"localhost:{world.MailPort}");
         await Fill("User", "me");

@@ -50,7 +50,7 @@ public sealed class FirstRunTests
         await Click("Update these too");
         await Expect(list).ToContainTextAsync("They are allowed, and are updated with the packages.");
         await fleet.AllowCommands("pve1");
-        await Click("Use mail");
+        await Click("Use email");
         await Type("To", "me@example.org");
         await Type("SMTP server", $"localhost:{world.MailPort}");
         await Type("User", "me");
@@ -119,7 +119,7 @@ public sealed class FirstRunTests
         await page.GetByLabel("Weekday").SelectOptionAsync("Saturday");
         await page.GetByLabel("Time of day").FillAsync("23:30");
         await page.GetByLabel("Time zone").FillAsync("UTC");
-        await page.GetByLabel("Then restart guests").CheckAsync();
+        await page.GetByLabel("Then reboot guests").CheckAsync();
         await Button("Set up").ClickAsync();
         await AwaitSchedules("UTC");
 

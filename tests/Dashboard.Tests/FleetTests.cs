@@ -23,7 +23,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
 
     private ILocator Main => tab.Page.GetByRole(AriaRole.Main);
 
-    private ILocator NeedsYou => tab.Page.GetByRole(AriaRole.Region, new() { Name = "Needs you" });
+    private ILocator NeedsYou => tab.Page.GetByRole(AriaRole.Region, new() { Name = "Needs attention" });
 
     public async ValueTask DisposeAsync()
     {
@@ -106,7 +106,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await Report(9, seen => seen with { Guests = [.. seen.Guests!, Some.Container("old") with { Status = GuestStatus.Stopped }] });
         await Check(9, fleet[9].Host.Id.Value);
         await tab.Visit("/campaigns/new?cluster=site-09");
-        await Expect(Main).ToContainTextAsync("1 guest, then the host with 2 updates (nginx, libnew)");
+        await Expect(Main).ToContainTextAsync("1 guest, then the node with 2 updates (nginx, libnew)");
         await Expect(Main).ToContainTextAsync("about 5 min (estimated)");
         await Expect(Main).ToContainTextAsync("Skipped: old");
         await tab.Page.GetByLabel("Security updates only").CheckAsync();

@@ -46,7 +46,7 @@ public sealed class ForecastPageTests(Installation installation, ProtectionLab l
         await Expect(page.GetByRole(AriaRole.Link, new() { Name = $"web-{onFull}", Exact = true })).ToBeVisibleAsync();
         await Click($"Skip this guest: web-{onFull}");
         await Click("Skip this guest");
-        await Expect(page.GetByText($"(CT {onFull}): A person has skipped it.").First).ToBeVisibleAsync();
+        await Expect(page.GetByText($"(CT {onFull}): A user has skipped it.").First).ToBeVisibleAsync();
 
         await Shows($"/operations/{refused}", "unprotected-task", "Use a backup…");
         await Click($"Use a backup: web-{onDir}");

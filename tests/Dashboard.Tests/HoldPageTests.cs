@@ -138,7 +138,7 @@ public sealed class HoldPageTests
 
         await tab.Visit("/agents/shop");
         await Button(page, "Remove…").ClickAsync();
-        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("can then no longer be undone");
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("can then no longer be rolled back");
         await Inspect(tab, "remove-snapshot");
         await Button(page, "Remove").ClickAsync();
 
@@ -176,7 +176,7 @@ public sealed class HoldPageTests
             removed = none,
             failed = none,
         };
-        return staged.Fleet["pve1"].Report(new(job.Id, JobOutcome.Failed, "Update undone: port 8080 stopped answering.")
+        return staged.Fleet["pve1"].Report(new(job.Id, JobOutcome.Failed, "Update rolled back: port 8080 stopped answering.")
         {
             Code = JobCode.RolledBack,
             ExitCode = 0,

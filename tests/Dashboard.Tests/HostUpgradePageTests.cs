@@ -24,7 +24,7 @@ public sealed class HostUpgradePageTests
 
         await Expect(page.GetByText("1 with failures, 1 not checked, 1 with warnings, 1 passed")).ToBeVisibleAsync();
         await Expect(page.GetByText("On pve2, pve3", new() { Exact = true })).ToBeVisibleAsync();
-        var emptying = page.GetByRole(AriaRole.Link, new() { Name = "Empty each host and wait: home" });
+        var emptying = page.GetByRole(AriaRole.Link, new() { Name = "Drain each node and wait: home" });
         var emptied = Uri.UnescapeDataString((await emptying.GetAttributeAsync("href"))!).Split("nodes:")[1].Split(',');
         Assert.Equal(["pve2", "pve3", "pve4"], emptied.Order());
         await page.GetByRole(AriaRole.Link, new() { Name = "Output: pve3" }).ClickAsync();

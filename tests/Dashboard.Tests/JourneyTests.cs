@@ -192,11 +192,11 @@ public sealed class JourneyTests(Installation installation)
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "Update lab…" }).ClickAsync();
         var now = tab.Page.GetByRole(AriaRole.Button, new() { Name = "Update lab now" });
         await Expect(now).ToBeVisibleAsync(); // the second; another test has one done
-        await Expect(tab.Page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "pve2" }).First).ToContainTextAsync("then the host");
-        await tab.Page.GetByLabel("Hosts only").CheckAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "pve2" }).First).ToContainTextAsync("then the node");
+        await tab.Page.GetByLabel("Nodes only").CheckAsync();
         await Expect(tab.Page).ToHaveURLAsync(new Regex("preset=hosts"));
         await Expect(tab.Page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "pve2" }).First).Not.ToContainTextAsync(
-            "then the host");
+            "then the node");
     });
 
     [Fact]
@@ -244,11 +244,11 @@ public sealed class JourneyTests(Installation installation)
         await tab.Visit("/campaigns");
         await tab.Page.GetByRole(AriaRole.Heading, new() { Name = "lab", Exact = true }).GetByRole(AriaRole.Link).ClickAsync();
         await Expect(tab.Page).ToHaveURLAsync(new Regex($"/campaigns/{installation.ClusterId}/{campaign!["id"]}$"));
-        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "The restart of pve2 awaits approval" })).ToBeVisibleAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "The reboot of pve2 awaits approval" })).ToBeVisibleAsync();
         Assert.Equal(boot, await installation.Lab.BootId("pve2"));
         await tab.Mark();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Approve…" }).ClickAsync();
-        await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Approve the restart" }).ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Approve the reboot" }).ClickAsync();
         await Expect(tab.Page.Locator("h1 + .chip").First).ToContainTextAsync("Completed");
         Assert.True(await tab.IsMarked(), "The page was loaded anew.");
         Assert.NotEqual(boot, await installation.Lab.BootId("pve2"));
@@ -277,7 +277,7 @@ public sealed class JourneyTests(Installation installation)
         await tab.Visit("/guests/lxc-100");
         await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Resources" })).ToBeVisibleAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Check for updates" })).ToHaveCountAsync(0);
-        await Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "People" })).ToHaveCountAsync(0);
+        await Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Users" })).ToHaveCountAsync(0);
         foreach (var path in new[] { "/people", "/audit" })
         {
             await tab.Visit(path);

@@ -28,7 +28,7 @@ public sealed class OverviewPageTests
         await tab.Visit("/");
         await Inspect(tab, "empty");
         await Scenes.Eventful(fleet);
-        await Click(page, AriaRole.Button, "Use mail");
+        await Click(page, AriaRole.Button, "Use email");
         await Expect(page.GetByLabel("SMTP server")).ToBeVisibleAsync();
         await Inspect(tab, "checklist");
 
@@ -39,14 +39,14 @@ public sealed class OverviewPageTests
         await Click(page, AriaRole.Button, "Hide this list");
         await Expect(page).ToHaveURLAsync("/");
         await tab.Visit("/");
-        await Expect(Region(page, "State of the fleet")).ToContainTextAsync("of 20 machines are fine");
+        await Expect(Region(page, "State of the fleet")).ToContainTextAsync("of 20 machines are up to date");
         await Expect(page.Locator(".machine-tile")).ToHaveCountAsync(17);
         await Expect(Region(page, "Scheduled runs")).ToContainTextAsync("(Holidays)");
 
-        await Fail(fleet, "pve2", "paperless", "apply", new(JobCode.RolledBack, "Update undone: port 8080 stopped answering."));
+        await Fail(fleet, "pve2", "paperless", "apply", new(JobCode.RolledBack, "Update rolled back: port 8080 stopped answering."));
         await Fail(fleet, "pve1", "gitea", "dry-run", new("repository-unreachable", "E: Failed to fetch"));
-        var needs = Region(page, "Needs you");
-        await Expect(needs.GetByRole(AriaRole.Listitem)).ToContainTextAsync(["gitea", "Update undone", "Debian 10 ended"]);
+        var needs = Region(page, "Needs attention");
+        await Expect(needs.GetByRole(AriaRole.Listitem)).ToContainTextAsync(["gitea", "Update rolled back", "Debian 10 ended"]);
         await Expect(needs.GetByRole(AriaRole.Listitem)).ToHaveCountAsync(3);
         await Expect(page.Locator(".machine-tile").Last).ToBeInViewportAsync();
         await Inspect(tab, "twenty");
@@ -78,7 +78,7 @@ public sealed class OverviewPageTests
 
         await tab.Visit("/");
         await Click(page, AriaRole.Button, "Install updates…");
-        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("Hosts are left out");
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("Nodes are left out");
         await Inspect(tab, "install");
         await Click(page, AriaRole.Button, "Cancel");
         await fleet.AddCluster("attic", new StagedHost("attic", new("backup"), new("files")));

@@ -20,12 +20,12 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         await page.GetByRole(AriaRole.Region, new() { Name = "Protection" }).GetByRole(AriaRole.Link, new() { Name = "Guest settings" })
             .ClickAsync();
         await page.GetByLabel("Roll back automatically").SelectOptionAsync("never");
-        await Click("Add probe");
+        await Click("Add health check");
         await page.GetByLabel("TCP port").FillAsync("8080");
         await lab.Send(HttpMethod.Put, "groups/unrelated", """{"tags":["unrelated"]}"""); // news must not empty the form
         await DashboardPageTests.Inspect(tab, "protection-form", Look.Light);
         await Click("Save settings");
-        await Expect(page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "Only a person rolls back" }))
+        await Expect(page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "Only a user rolls back" }))
             .ToContainTextAsync("Probes: connection to port 8080.");
 
         await tab.Visit($"/operations/{await lab.Start(vmid)}");

@@ -26,7 +26,7 @@ public sealed class ReleaseUpgradePageTests
         await page.AddInitScriptAsync(CountClicks);
         await staged.Tab.Visit("/");
 
-        var need = page.GetByRole(AriaRole.Region, new() { Name = "Needs you" }).GetByRole(AriaRole.Listitem)
+        var need = page.GetByRole(AriaRole.Region, new() { Name = "Needs attention" }).GetByRole(AriaRole.Listitem)
             .Filter(new() { HasText = "Debian 11 ended" });
         await need.GetByRole(AriaRole.Link, new() { Name = "Upgrade to Debian 12" }).ClickAsync();
         await Click(page, "Try it on a copy");
@@ -94,7 +94,7 @@ public sealed class ReleaseUpgradePageTests
         Assert.Empty(again.Exclusions);
         await host.Report(PlayedUpgrades.Listed(again, PlayedUpgrades.Postgres));
         await upgrade.ClickAsync();
-        await page.GetByRole(AriaRole.Checkbox, new() { Name = "Keep it if it is worse" }).CheckAsync();
+        await page.GetByRole(AriaRole.Checkbox, new() { Name = "Keep it if it is unhealthy" }).CheckAsync();
         await Shows(staged, "kept", "it is not rolled back");
         await Click(page, "Upgrade anyway"); // the rollback has outweighed the rehearsal that worked
         var real = await host.NextJob();
@@ -102,12 +102,12 @@ public sealed class ReleaseUpgradePageTests
         await host.Report(PlayedUpgrades.Upgraded(real));
         await host.ReportInventory(PlayedUpgrades.Inventory(host, mail with { Os = Some.Container().Os }));
         await Shows(staged, "upgraded", "Upgrade to Debian 13…");
-        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "The way back" })).ToContainTextAsync("A snapshot was made");
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Restore point" })).ToContainTextAsync("A snapshot was made");
 
         await staged.Tab.Visit($"/operations/{real.Id}");
         await Shows(staged, "task", "Release upgrade to Debian 12 on mail");
         await staged.Tab.Visit($"/operations/{first.Id}");
-        await Shows(staged, "task-failed", "The rehearsal failed for mail");
+        await Shows(staged, "task-failed", "The rehearsal failed for email");
         await staged.Tab.Visit("/operations");
         await Shows(staged, "tasks", "Blocked by 1 obstacle");
         Assert.Empty(staged.Tab.Complaints);

@@ -74,28 +74,28 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await Stage();
         await staged.Tab.Visit("/campaigns/new?cluster=home&preset=by-hand");
         await Expect(Main).ToContainTextAsync("3 hosts, no time limit");
-        await Page.GetByLabel("Hosts to empty").SelectOptionAsync("pve3");
+        await Page.GetByLabel("Nodes to drain").SelectOptionAsync("pve3");
         await Expect(Main).ToContainTextAsync("1 host, no time limit");
         await Inspect("by-hand-plan");
         await Click("Empty pve3 now");
         await Move("pve3");
         await Move("pve3");
-        await Expect(Main).ToContainTextAsync("You may upgrade and restart pve3 now.");
+        await Expect(Main).ToContainTextAsync("You may upgrade and reboot pve3 now.");
         await Inspect("by-hand-waiting");
 
         pve1 = Pve1.Down;
         await Task.WhenAll(Report("pve2"), Report("pve3"));
-        await Expect(Main).ToContainTextAsync("Do not restart pve3 now");
+        await Expect(Main).ToContainTextAsync("Do not reboot pve3 now");
         await Inspect("by-hand-unsafe");
         var address = new Uri(Page.Url).AbsolutePath;
         await staged.Tab.Visit("/");
-        await Expect(Main).ToContainTextAsync("Do not restart pve3 now");
+        await Expect(Main).ToContainTextAsync("Do not reboot pve3 now");
 
         pve1 = Pve1.Old;
         await Task.WhenAll(Names.Select(Report));
         await staged.Tab.Visit(address);
         await Confirm("I am done, go on…", "Go on");
-        await Expect(Main).ToContainTextAsync("Moving the guests back to pve3");
+        await Expect(Main).ToContainTextAsync("Migrating the guests back to pve3");
         faults.AddRange(staged.Tab.Complaints);
         Assert.True(faults is [], string.Join('\n', faults));
     }
@@ -110,15 +110,15 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await Stage();
 
         await staged.Tab.Visit("/campaigns/new");
-        await Expect(Main).ToContainTextAsync("Only snapshots of NannyOrleans keep homeassistant from moving.");
-        await Expect(Main).ToContainTextAsync("2 guests are down for the whole restart.");
+        await Expect(Main).ToContainTextAsync("Only snapshots of NannyOrleans keep homeassistant from migrating.");
+        await Expect(Main).ToContainTextAsync("2 guests are down for the whole reboot.");
         await Inspect("snapshot-offer");
-        await Click("Remove the snapshots of this guest, and move it");
-        await Expect(Main).ToContainTextAsync("NannyOrleans removes its snapshots of homeassistant just before the move");
+        await Click("Remove the snapshots of this guest, and migrate it");
+        await Expect(Main).ToContainTextAsync("NannyOrleans removes its snapshots of homeassistant just before the migration");
         await Expect(Main).ToContainTextAsync("1 VM keeps running.");
         await Inspect("snapshot-offer-taken");
         await Click("Keep the snapshots");
-        await Expect(Main).ToContainTextAsync("2 guests are down for the whole restart.");
+        await Expect(Main).ToContainTextAsync("2 guests are down for the whole reboot.");
         faults.AddRange(staged.Tab.Complaints);
         Assert.True(faults is [], string.Join('\n', faults));
     }
@@ -126,9 +126,9 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     private async Task ThePlanNamesRestartsAndDowntime()
     {
         await staged.Tab.Visit("/campaigns/new");
-        await Expect(Main).ToContainTextAsync("Restart expected (new kernel).");
-        await Expect(Main).ToContainTextAsync("1 guest is down for the whole restart. 3 containers go down twice. 1 VM keeps running.");
-        await Expect(Main).ToContainTextAsync("No restart expected.");
+        await Expect(Main).ToContainTextAsync("Reboot expected (new kernel).");
+        await Expect(Main).ToContainTextAsync("1 guest is down for the whole reboot. 3 containers go down twice. 1 VM keeps running.");
+        await Expect(Main).ToContainTextAsync("No reboot expected.");
         await Inspect("plan");
     }
 
@@ -148,11 +148,11 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
 
     private async Task TheRestartIsApprovedAndWatched()
     {
-        await Expect(Main).ToContainTextAsync("The restart of pve1 awaits approval");
+        await Expect(Main).ToContainTextAsync("The reboot of pve1 awaits approval");
         await Expect(Page.GetByRole(AriaRole.Group, new() { Name = "pve1" })).ToContainTextAsync("Update skipped. pihole");
         await Expect(Page.GetByRole(AriaRole.Region, new() { Name = "Summary" })).ToContainTextAsync("5 updated, 2 skipped");
         await Inspect("approval");
-        await Confirm("Approve…", "Approve the restart");
+        await Confirm("Approve…", "Approve the reboot");
         await Move("pve1");
         await Move("pve1");
         await Expect(Main).ToContainTextAsync("2 of 5");
@@ -180,7 +180,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     private async Task TheHostThatHaltsItIsSkipped()
     {
         await Fail(await Next<PatchJob>("pve2"), "no-space", "No space left on device");
-        await Expect(Main).ToContainTextAsync("Skip this host…");
+        await Expect(Main).ToContainTextAsync("Skip this node…");
         await Inspect("halted");
         var address = Page.Url;
         await staged.Tab.Visit("/campaigns");
@@ -190,7 +190,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await Confirm("Skip this guest: immich", "Skip this guest");
         await Fail(await Next<PatchJob>("pve2"), "repository-unreachable", "download.proxmox.com did not answer");
         await Expect(Main).ToContainTextAsync("The update of pve2 failed");
-        await Confirm("Skip this host…", "Skip this host");
+        await Confirm("Skip this node…", "Skip this node");
         await Expect(Main).ToContainTextAsync("Completed in part");
         await Page.GetByText("Options", new() { Exact = true }).ClickAsync();
         await Page.GetByText("Events", new() { Exact = true }).ClickAsync();

@@ -40,7 +40,7 @@ public sealed class VerdictPageTests
         var main = tab.Page.GetByRole(AriaRole.Main);
         await tab.Visit("/");
         await main.GetByRole(AriaRole.Button, new() { Name = "Hide this list" }).ClickAsync();
-        await Expect(main).ToContainTextAsync("0 of 2 machines are fine");
+        await Expect(main).ToContainTextAsync("0 of 2 machines are up to date");
         await TakePicture("overview");
         await main.GetByRole(AriaRole.Link, new() { Name = "Release 1 has ended" }).ClickAsync();
         await Expect(main.GetByRole(AriaRole.Row, new() { Name = "shop" })).ToContainTextAsync("Ubuntu 20.04 ended on 31 May 2025");

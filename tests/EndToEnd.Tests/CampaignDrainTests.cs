@@ -50,7 +50,7 @@ public sealed class CampaignDrainTests
         TestContext.Current.TestOutputHelper?.WriteLine($"{plan}\n{timeline}");
         Assert.True((string?)ended["status"] is "completed", $"{ended}\n{timeline}");
         Assert.Equal(where, await lab.Containers());
-        Assert.Contains("HA is asked to stop 100 web-server-01, which cannot move.", timeline, StringComparison.Ordinal);
+        Assert.Contains("HA is asked to stop 100 web-server-01, which cannot migrate.", timeline, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -74,11 +74,11 @@ public sealed class CampaignDrainTests
 
         string[] order = ["lab", "--mode", "apply", "--node", "pve1", "--reboot", "always", "--settle-seconds", "1"];
         var plan = await Ctl(lab, ["rolling-update", "plan", .. order]);
-        Assert.Matches(@"Remove the snapshots of these 3 guests, and move them: add\s+--remove-snapshots", plan);
+        Assert.Matches(@"Remove the snapshots of these 3 guests, and migrate them: add\s+--remove-snapshots", plan);
 
         await lab.Server.Until(() => lab.Server.Get("/api/agents/102/restore-points"), all => all.AsArray().Count is 1, "its snapshot");
         string[] removal = ["restore-point", "remove", "102", $"nanny-{updates[1]}", "--yes"];
-        Assert.Matches("(?s)can then no longer be undone.*is removed", await Ctl(lab, removal));
+        Assert.Matches("(?s)can then no longer be rolled back.*is removed", await Ctl(lab, removal));
         Assert.Contains("is removed", await Ctl(lab, removal));
         Assert.DoesNotContain("nanny-", await lab.Lab.OnHost("pve1", "pct", "listsnapshot", "102"));
 

@@ -21,9 +21,9 @@ public sealed class CampaignOldCodeTests
         await File.WriteAllTextAsync($"{process}/stat", "700 (lxcfs) S 1 1 1 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 500 0 0\n");
         File.CreateSymbolicLink($"{process}/exe", "/usr/bin/lxcfs (deleted)");
         var plan = await lab.Server.Until(() => lab.Plan(Order()), one => one["nodes"]![0]!["reboot_reason"] is not null, "the reason");
-        Assert.Equal("LXC runs old code (lxcfs)", (string?)plan["nodes"]![0]!["reboot_reason"]);
+        Assert.Equal("LXC uses outdated libraries (lxcfs)", (string?)plan["nodes"]![0]!["reboot_reason"]);
 
-        Assert.Equal("pve1 was restarted, and still needs a restart: LXC runs old code (lxcfs).", await Campaign(lab));
+        Assert.Equal("pve1 was rebooted, and still needs a reboot: LXC uses outdated libraries (lxcfs).", await Campaign(lab));
         Assert.NotEqual(boot, await lab.Lab.BootId("pve1"));
         Assert.Equal(2, (await lab.Server.Get("/api/reboots")).AsArray().Count);
     }

@@ -37,8 +37,8 @@ public sealed class GuestRebootTests(GuestLab lab)
         var looked = await lab.Server.Operation(after, "succeeded", "failed", "interrupted");
         Assert.True((string?)looked["status"] is "succeeded", looked.ToJsonString());
         Assert.Equal(0, (int?)looked["total_count"]);
-        Assert.True(At(ended, "started_at") >= At(patched, "completed_at"), $"the restart began while packages were worked on: {ended} {patched}");
-        Assert.True(At(looked, "started_at") >= At(ended, "completed_at"), $"the next job began before the restart had ended: {looked} {ended}");
+        Assert.True(At(ended, "started_at") >= At(patched, "completed_at"), $"the reboot began while packages were worked on: {ended} {patched}");
+        Assert.True(At(looked, "started_at") >= At(ended, "completed_at"), $"the next job began before the reboot had ended: {looked} {ended}");
         Assert.Equal(LabCluster.New, await lab.Lab.Versions(Guest));
     }
 
@@ -52,7 +52,7 @@ public sealed class GuestRebootTests(GuestLab lab)
         {
             var waiting = await Ask(waitSeconds: 600);
             await lab.Server.Until(
-                () => lab.Server.Get(waiting), one => (string?)one["waiting_for"] is "container is locked (snapshot)", "the restart to say what it waits for");
+                () => lab.Server.Get(waiting), one => (string?)one["waiting_for"] is "container is locked (snapshot)", "the reboot to say what it waits for");
             var (status, cancelled) = await lab.Server.Send(HttpMethod.Post, $"{waiting}/cancel");
             Assert.True(status is 202, $"{status}: {cancelled}");
             Assert.Equal("cancelled", (string?)(await End(waiting))["status"]);
@@ -83,5 +83,5 @@ public sealed class GuestRebootTests(GuestLab lab)
     }
 
     private Task<JsonNode> End(string reboot) => lab.Server.Until(
-        () => lab.Server.Get(reboot), one => (string?)one["status"] is not ("pending" or "running"), "the restart to end");
+        () => lab.Server.Get(reboot), one => (string?)one["status"] is not ("pending" or "running"), "the reboot to end");
 }

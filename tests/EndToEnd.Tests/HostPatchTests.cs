@@ -40,7 +40,7 @@ public sealed class HostPatchTests(Cluster cluster)
         var guest = await Ends(beside);
         Assert.True((string?)guest["status"] is "succeeded", guest.ToJsonString());
         Assert.True(At(guest, "started_at") >= At(apply, "completed_at"), $"the guest's job started beside the host's: {guest}");
-        await Discovered(Host, row => (bool?)row["reboot_required"] is true, "to need a restart");
+        await Discovered(Host, row => (bool?)row["reboot_required"] is true, "to need a reboot");
 
         // Before the restart, which would end the lab's apt in the middle of its count.
         await Discovered(Host, row => (int?)row["pending_updates"] is 0, "to have no updates pending");
@@ -50,7 +50,7 @@ public sealed class HostPatchTests(Cluster cluster)
         Assert.True((string?)reboot["status"] is "completed", reboot.ToJsonString());
         Assert.NotEqual(boot, await cluster.Lab.BootId(Host));
         Assert.Equal($"{Kernel}\n", await cluster.Lab.InHost(Host, "uname -r"));
-        await Discovered(Host, row => (bool?)row["reboot_required"] is false, "to need no restart");
+        await Discovered(Host, row => (bool?)row["reboot_required"] is false, "to need no reboot");
         Assert.Equal(0, (int?)(await Succeeds(Host, "dry-run"))["total_count"]);
         await Row("lxc-101", row => (string?)row["status"] is "running", "to run again");
     }
@@ -152,7 +152,7 @@ public sealed class HostPatchTests(Cluster cluster)
             File.SetUnixFileMode(systemctl, File.GetUnixFileMode($"{systemctl}.real"));
             var late = await Restart(Host, 2);
             Assert.True((string?)late["status"] is "timeout", late.ToJsonString());
-            Assert.Contains("has not been restarted", (string?)late["failure"]!["message"]);
+            Assert.Contains("has not been rebooted", (string?)late["failure"]!["message"]);
             Assert.Equal(boot, await cluster.Lab.BootId(Host));
         }
         finally
@@ -195,7 +195,7 @@ public sealed class HostPatchTests(Cluster cluster)
         var answer = await cluster.Server.Client.PostAsync("/api/reboots", new StringContent(body.ToJsonString(), System.Text.Encoding.UTF8, "application/json"));
         Assert.True((int)answer.StatusCode is 202, await answer.Content.ReadAsStringAsync());
         return await cluster.Server.Until(
-            () => cluster.Server.Get(answer.Headers.Location!.ToString()), reboot => (string?)reboot["status"] is not ("pending" or "running"), $"the restart of {host} to end");
+            () => cluster.Server.Get(answer.Headers.Location!.ToString()), reboot => (string?)reboot["status"] is not ("pending" or "running"), $"the reboot of {host} to end");
     }
 
     // Another test may just have restarted all.

@@ -363,7 +363,7 @@ public sealed class HealthWatchTests
             }
         }
 
-        throw new InvalidOperationException("The probes have no answer after an hour.");
+        throw new InvalidOperationException("The health checks have no answer after an hour.");
     }
 
     private static HealthOutcome Later(IReadOnlyList<string> probes, bool isWorse, string now) =>

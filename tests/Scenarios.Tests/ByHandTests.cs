@@ -25,8 +25,8 @@ public sealed class ByHandTests
         var (id, first) = (fleet.NewId(), (await fleet.Machine("pve1")).Node.Name);
         var order = new CampaignOrder(PatchMode.Apply, "admin") { ByHand = true, Nodes = [first], Limits = new() { SettleSeconds = 0 } };
         Assert.Null((await Orchestrator().Start(id, order)).Refusal);
-        await Says("You may upgrade and restart pve1 now.");
-        Assert.Contains("pve1 is emptied and waits for you", (await fleet.OpenAlerts("approval"))[0].Text, StringComparison.Ordinal);
+        await Says("You may upgrade and reboot pve1 now.");
+        Assert.Contains("pve1 is drained and waits for you", (await fleet.OpenAlerts("approval"))[0].Text, StringComparison.Ordinal);
 
         await fleet.Restart(offUntil: fleet.Now.AddDays(2));
         Assert.Equal(HandOver.Busy, await Refusal("pve1", PatchMode.DryRun));
@@ -36,11 +36,11 @@ public sealed class ByHandTests
         Assert.Equal(HandOver.Busy, (await fleet.Grains.Queue(RestartGates.Forced(restart, fleet.Now))).Refusal?.Code);
 
         fleet.Agents[2].Host.Says = report => report with { Cluster = report.Cluster! with { Quorate = false } };
-        await Says("Do not restart pve1 now. pve3 is not known to be part of the quorum.");
+        await Says("Do not reboot pve1 now. pve3 is not known to be part of the quorum.");
         if (TestSize.Of(usual: false, whenLong: true)) // minutes of the fleet's clock
         {
             var alerts = await fleet.OpenAlerts("approval", 2);
-            Assert.Contains(alerts, alert => alert.Text.Contains("Do not restart", StringComparison.Ordinal));
+            Assert.Contains(alerts, alert => alert.Text.Contains("Do not reboot", StringComparison.Ordinal));
         }
 
         fleet.Agents[2].Host.Says = report => report;

@@ -98,14 +98,14 @@ public sealed class DutyTests : IAsyncLifetime
         await fleet.ConnectHosts();
         fleet.AtWork = _ => release.Task;
         var ofArbiter = await AssertStarted("arbiter");
-        await AssertRefused(host, DutyGates.QDevice, "arbiter, is being restarted");
+        await AssertRefused(host, DutyGates.QDevice, "arbiter, is being rebooted");
         release.SetResult(true);
         await fleet.End(ofArbiter.Id);
 
         var ofHost = new TaskCompletionSource<bool>();
         fleet.AtWork = _ => ofHost.Task;
         await AssertStarted(host);
-        await AssertRefused("arbiter", DutyGates.QDevice, "pve1 is being restarted");
+        await AssertRefused("arbiter", DutyGates.QDevice, "pve1 is being rebooted");
         ofHost.SetResult(true);
     }
 
@@ -167,7 +167,7 @@ public sealed class DutyTests : IAsyncLifetime
         var restart = await AssertStarted("arbiter");
 
         var campaign = await StartCampaign(cluster);
-        await fleet.Until(campaign.Get, state => IsWaitingFor(state, "QDevice is being restarted"), "the campaign to wait");
+        await fleet.Until(campaign.Get, state => IsWaitingFor(state, "QDevice is being rebooted"), "the campaign to wait");
         Assert.Empty(Restarts);
 
         release.SetResult(true);

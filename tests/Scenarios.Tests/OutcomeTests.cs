@@ -31,7 +31,7 @@ public sealed class OutcomeTests : IAsyncLifetime
     good                | goes on | goes on  | 3 updated                            |                    | installs       | Good
     incomplete          | goes on | goes on  | 2 updated, 1 failed                  | security-left-open | installs       | Incomplete
     failed              | stops   | halts    | 1 updated, 1 failed, 1 skipped       | no-space           | ring-stopped   | Failed
-    worse               | stops   | halts    | 1 updated, 1 turned worse, 1 skipped | probe-failed       | ring-stopped   | Worse
+    worse               | stops   | halts    | 1 updated, 1 became unhealthy, 1 skipped | probe-failed       | ring-stopped   | Worse
     rolled back         | stops   | halts    | 1 updated, 1 failed, 1 skipped       | rolled-back        | not-tested-yet | RolledBack
     rolled back by hand | stops   | halts    | 1 updated, 1 rolled back, 1 skipped  |                    | not-tested-yet | RolledBack
     accepted            | stops   | goes on  | 2 updated, 1 skipped                 |                    | installs       | Accepted

@@ -43,7 +43,7 @@ public sealed class RestartedGuestTests : IAsyncLifetime
         var cluster = (await fleet.Machine("web")).Cluster;
         var order = new CampaignOrder(PatchMode.Apply, "admin") { Reboot = RebootPolicy.Always, Limits = new() { SettleSeconds = 0 } };
         Assert.Null((await Orchestrator().Start(fleet.NewId(), order)).Refusal);
-        await fleet.Until(Orchestrator().Get, campaign => campaign.Probing!.Stage is ProbingStage.Away, "the probes before");
+        await fleet.Until(Orchestrator().Get, campaign => campaign.Probing!.Stage is ProbingStage.Away, "the health checks before");
         await fleet.Restart();
 
         var ended = await fleet.Until(Orchestrator().Get, campaign => campaign.Status is not CampaignStatus.Running, "the end");

@@ -138,7 +138,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         afterUpdate = new() { Before = Before, Failed = [new("tcp port 8080", "gone")], RolledBack = true };
         await fleet.End(await fleet.Install("web"));
         var held = await AlertWhen(alert => alert.Text.EndsWith(" held.", StringComparison.Ordinal), "the hold in the alert");
-        Assert.Matches(@"web: Update undone: port 8080 stopped answering\. .* 1 package is held\.$", held.Text);
+        Assert.Matches(@"web: Update rolled back: port 8080 stopped answering\. .* 1 package is held\.$", held.Text);
         Assert.Contains("release", held.Cure);
 
         var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
@@ -165,7 +165,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         Assert.Single(fleet.Done);
 
         await Later(TimeSpan.FromSeconds(110));
-        Assert.Contains("web is worse after its update", Assert.Single(await fleet.OpenAlerts("campaign-halted")).Text);
+        Assert.Contains("web failed its health checks after its update", Assert.Single(await fleet.OpenAlerts("campaign-halted")).Text);
         Assert.Contains("failed later", Assert.Single(await fleet.OpenAlerts("patch-failed")).Text);
         Assert.Equal(["shop"], await Held());
         Assert.DoesNotContain(fleet.Done, work => work.Job is PatchHost);

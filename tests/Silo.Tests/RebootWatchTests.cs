@@ -28,7 +28,7 @@ public sealed class RebootWatchTests
 
         await using var second = await RunningSilo.Start(data);
         var operation = second.Grains.GetGrain<IOperationGrain>(id.Value);
-        var ended = await Waiting.Until(() => operation.Get(), one => one!.Status is not OperationStatus.Running, "the end of the restart");
+        var ended = await Waiting.Until(() => operation.Get(), one => one!.Status is not OperationStatus.Running, "the end of the reboot");
         Assert.True(ended!.IsTimedOutReboot);
         Assert.Null(ended.Type); // of a host, still
     }

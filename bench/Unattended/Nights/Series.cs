@@ -74,7 +74,7 @@ internal static class Series
         var seconds = detected.Select(result => result.Judgement!.RepairSeconds).OfType<double>().Order().ToList();
         var withBindMount = detected.Where(result => result.Plan.Fault!.Guests[0] == Guest.Files).ToList();
         var repairedThere = withBindMount.Count(result => result.Judgement!.RepairSeconds is not null);
-        Console.WriteLine($"{seconds.Count} of {detected.Count} detected bad updates that migrated no data were repaired without a person, "
+        Console.WriteLine($"{seconds.Count} of {detected.Count} detected bad updates that migrated no data were repaired without a user, "
             + $"{repairedThere} of {withBindMount.Count} on the guest with the bind mount.");
 
         Figures.AtLeast("bad-updates-repaired", detected.Count is 0 ? 0 : 100.0 * seconds.Count / detected.Count, "%", 90);

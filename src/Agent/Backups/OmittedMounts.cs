@@ -46,7 +46,7 @@ internal static class OmittedMounts
         {
             yield return new(
                 MountNotSaved,
-                $"The {way} leaves out {Named(mounts[false])}. What the new release changes there cannot be undone.",
+                $"The {way} leaves out {Named(mounts[false])}. What the new release changes there cannot be rolled back.",
                 "If a database or an application keeps its data there, back them up yourself before the upgrade.",
                 Blocks: false);
         }

@@ -49,7 +49,7 @@ internal static class AgentCommands
         };
         var qr = new Option<bool>("--qr") { Description = "Also show the address as a QR code." };
 
-        var register = new Command("register", "Register this host with the server; a person approves it in the browser.")
+        var register = new Command("register", "Register this host with the server; a user approves it in the browser.")
         {
             apiUrl, config, ifNeeded, move, asMember, qr,
         };

@@ -180,7 +180,7 @@ internal static class PrepareRemovalCommand
             RollBackGuest => "A rollback",
             PatchGuest { Rehearse: true } => "A rehearsal",
             ProtectionJob or PatchJob { Protection: not null } => "A protected update",
-            RebootGuest or PowerGuest or RebootHost { Plan: not null } => "A start, stop or restart",
+            RebootGuest or PowerGuest or RebootHost { Plan: not null } => "A start, stop or reboot",
             MigrateGuest => "A migration",
             PatchJob when entry.WasStopped => "An update",
             _ => null,

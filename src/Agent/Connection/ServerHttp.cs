@@ -10,7 +10,7 @@ internal static class ServerHttp
 
     /// <summary>What to say of the answer 403 on a plain port.</summary>
     public const string PlainPortRefuses =
-        "The server refuses this host with 403. If its plain port is closed, run the install line with https:// on this host.";
+        "The server refuses this host with 403. If its HTTP port is closed, run the install line with https:// on this host.";
 
     /// <summary>What to say when a WebSocket is refused like an ordinary request.</summary>
     public const string PassWebSockets = "A proxy in front of it must pass WebSockets on, with the headers Upgrade and Connection.";

@@ -71,10 +71,10 @@ internal sealed class ServerTrust(Host host)
         if (pinned is null)
         {
             return $"The server's certificate is from '{issuer}', which this host does not trust. To trust it, {InstallAgain} "
-                + "For a certificate of your own, add its authority to this host.";
+                + "For a certificate of your own, add its CA to this host.";
         }
 
-        return $"The server's certificate is from '{issuer}', and not from the authority that this host has pinned "
+        return $"The server's certificate is from '{issuer}', and not from the CA that this host has pinned "
             + $"({ServerAuthority.Fingerprint(pinned)}). If the server was reinstalled, restore its backup, or {InstallAgain} "
             + "Otherwise another machine may answer in its place.";
     }

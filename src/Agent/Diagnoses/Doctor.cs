@@ -73,7 +73,7 @@ internal sealed class Doctor(Host host, NodeName? node, BoundedReads reads, Time
         }
         catch (UnreadableException e)
         {
-            return [Verdicts.Unknown("node", e.Message, "Look at: systemctl status pve-cluster corosync")];
+            return [Verdicts.Unknown("node", e.Message, "Check: systemctl status pve-cluster corosync")];
         }
 
         if (file is null && elsewhere is { } there)

@@ -30,7 +30,7 @@ internal static class HostChecks
     };
 
     private static Check Pmxcfs(ProxmoxLook seen) => seen.PmxcfsProblem is { } problem
-        ? Problem("pmxcfs", problem, "Look at: systemctl status pve-cluster corosync")
+        ? Problem("pmxcfs", problem, "Check: systemctl status pve-cluster corosync")
         : Ok("pmxcfs", "/etc/pve can be read");
 
     private static Check Quorum(ProxmoxLook seen) => seen.Cluster switch
@@ -85,7 +85,7 @@ internal static class HostChecks
 
     private static Check Kernel(KernelSeen seen) => seen switch
     {
-        { IsBehind: true } => Warning("kernel", $"{seen.Running} runs, {(seen.Pinned ? "pinned" : "newest")} is {seen.Next}", "Restart the machine at a suitable time."),
+        { IsBehind: true } => Warning("kernel", $"{seen.Running} runs, {(seen.Pinned ? "pinned" : "newest")} is {seen.Next}", "Reboot the machine at a suitable time."),
         { IsBehind: false } => Ok("kernel", $"{seen.Running} runs{(seen.Pinned ? ", as pinned" : string.Empty)}"),
         _ => Unknown("kernel", seen.Problem ?? "the kernels cannot be compared"),
     };
@@ -93,7 +93,7 @@ internal static class HostChecks
     private static Check Clock(HostLook seen) => seen.ClockSynchronized switch
     {
         true => Ok("clock", "the clock is synchronized"),
-        false => Warning("clock", "the clock is not synchronized", "Look at: timedatectl, systemctl status chrony. With a wrong clock, the signatures of repositories are refused."),
+        false => Warning("clock", "the clock is not synchronized", "Check: timedatectl, systemctl status chrony. With a wrong clock, the signatures of repositories are refused."),
         null => Unknown("clock", seen.ClockProblem ?? "timedatectl does not say"),
     };
 

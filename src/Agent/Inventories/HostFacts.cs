@@ -74,7 +74,7 @@ internal sealed class HostFacts(Host host)
     {
         if (seen.Os is not { } os || !(os.Id is "debian" or "ubuntu" || os.IdLike.Contains("debian") || os.IdLike.Contains("ubuntu")))
         {
-            return (null, "only Debian and systems based on it say whether a restart is needed");
+            return (null, "only Debian and systems based on it say whether a reboot is needed");
         }
 
         if (RebootMarker() is { } marker)

@@ -34,7 +34,7 @@ internal sealed class OldProcesses
         if (names.Count > OldCode.MaxNames)
         {
             names.Remove(names.Max!);
-            Fail($"more than {OldCode.MaxNames} services or programs run old code, and only the first are named");
+            Fail($"more than {OldCode.MaxNames} services or programs use outdated libraries, and only the first are named");
         }
     }
 

@@ -264,7 +264,7 @@ internal sealed class ProcessPass(string hostProc, string kernelProc, IReadOnlyC
         var line = Encoding.UTF8.GetString(file.Content);
         if (!ProcessStat.TryParse(line, out var stat))
         {
-            found.Fail($"{process} runs old code, and its name cannot be read");
+            found.Fail($"{process} uses outdated libraries, and its name cannot be read");
             return;
         }
 

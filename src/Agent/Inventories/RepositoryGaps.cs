@@ -17,7 +17,7 @@ internal static class RepositoryGaps
         if (sources is null)
         {
             gaps.Add(new(
-                "sources-unreadable", "The sources of apt can't be read, so it is not known whether fixes arrive. Look at /etc/apt."));
+                "sources-unreadable", "The sources of apt can't be read, so it is not known whether fixes arrive. Check /etc/apt."));
         }
         else if (OfSources(sources, codename, subscription) is { } gap)
         {

@@ -33,7 +33,7 @@ internal static class RestartReasons
         {
             if (names.Length > 0)
             {
-                reasons.Add($"{what} runs old code ({Wording.FirstOf(names, MostNamed)})");
+                reasons.Add($"{what} uses outdated libraries ({Wording.FirstOf(names, MostNamed)})");
             }
         }
     }
@@ -52,7 +52,7 @@ internal static class RestartReasons
 
         if (problem is not null && seen.RebootRequired is false)
         {
-            var reason = PlainText.Of($"it is not known whether QEMU, Ceph or LXC run old code: {problem}");
+            var reason = PlainText.Of($"it is not known whether QEMU, Ceph or LXC run an outdated version: {problem}");
             return seen with { RebootRequired = null, RebootReason = reason };
         }
 

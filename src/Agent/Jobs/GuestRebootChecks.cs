@@ -59,8 +59,8 @@ internal static class GuestRebootChecks
         return seen switch
         {
             { ExitCode: { } code and not 0, AnotherBoot: false } => SeenEnd.Of(new Cause(
-                JobCode.CommandFailed, $"{seen.Program} reboot: exit code {code.ToString(CultureInfo.InvariantCulture)}: {seen.Words}{(anew ? "; the guest did restart" : string.Empty)}")),
-            _ when anew && (seen.ExitCode is 0 || !seen.CommandRuns || seen.IsLate) => new(JobOutcome.Succeeded, seen.AnotherBoot ? "the host itself was restarted meanwhile" : null),
+                JobCode.CommandFailed, $"{seen.Program} reboot: exit code {code.ToString(CultureInfo.InvariantCulture)}: {seen.Words}{(anew ? "; the guest did reboot" : string.Empty)}")),
+            _ when anew && (seen.ExitCode is 0 || !seen.CommandRuns || seen.IsLate) => new(JobOutcome.Succeeded, seen.AnotherBoot ? "the host itself was rebooted meanwhile" : null),
             { IsLate: true } => SeenEnd.Of(new Cause(JobCode.Timeout, $"timeout: {Late(seen)}")),
             _ => null, // a guest that has a new first process while the command still works on it may yet fail to start
         };
@@ -69,7 +69,7 @@ internal static class GuestRebootChecks
     private static string Late(GuestRebootSeen seen) => seen.Guest switch
     {
         { Status: GuestStatus.Stopped } => "the guest is stopped and has not come back",
-        { Status: GuestStatus.Running, First: not null } => "the guest still runs and has not been restarted",
+        { Status: GuestStatus.Running, First: not null } => "the guest still runs and has not been rebooted",
         var guest => $"cannot tell whether the guest came back: {PlainText.Of(guest.Problem ?? "its state is not known")}",
     };
 }

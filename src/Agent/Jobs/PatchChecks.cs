@@ -88,7 +88,7 @@ internal static class PatchChecks
         {
             return new(
                 JobCode.UnsupportedJob,
-                "no service is restarted on a Proxmox VE host, since that can fence it or stop its guests; restart the host instead");
+                "no service is restarted on a Proxmox VE host, since that can fence it or stop its guests; reboot the host instead");
         }
 
         if (ApplicationOrders.Unsupported(job, isHost, runsUpdateCommands) is { } ofApplications)

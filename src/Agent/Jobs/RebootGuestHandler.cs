@@ -63,7 +63,7 @@ internal sealed partial class RebootGuestHandler(Host host, NodeName? node, Boun
 
         if (node is not { } name)
         {
-            return Refused(new(JobCode.UnsupportedJob, $"this machine is no Proxmox VE host and has no guest {job.Vmid}; only the host that runs it can restart it"));
+            return Refused(new(JobCode.UnsupportedJob, $"this machine is no Proxmox VE host and has no guest {job.Vmid}; only the host that runs it can reboot it"));
         }
 
         using var wanted = CancellationTokenSource.CreateLinkedTokenSource(stopping, progress.Cancelled);

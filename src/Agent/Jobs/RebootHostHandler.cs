@@ -141,8 +141,8 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
             if (deadline.HasPassed())
             {
                 entry.Fail(new(JobCode.Timeout, boot is null
-                    ? "timeout: the boot id cannot be read, so it is not known whether the machine was restarted"
-                    : "timeout: the machine has not been restarted; it may still be shutting down"));
+                    ? "timeout: the boot id cannot be read, so it is not known whether the machine was rebooted"
+                    : "timeout: the machine has not been rebooted; it may still be shutting down"));
                 return;
             }
 
@@ -176,7 +176,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
     private Cause? Refusal(RebootHost job) => job switch
     {
         { TimeoutSeconds: < 1 or > 86400 } => Cause.Invalid($"a timeout of {job.TimeoutSeconds.ToString(CultureInfo.InvariantCulture)} s is not from 1 to 86400"),
-        _ when host.BootId() is null => Cause.Unknown($"{host.At("/proc/sys/kernel/random/boot_id")} cannot be read, so a restart could not be confirmed"),
+        _ when host.BootId() is null => Cause.Unknown($"{host.At("/proc/sys/kernel/random/boot_id")} cannot be read, so a reboot could not be confirmed"),
         _ when new Programs(host).Find("systemctl") is null => new(JobCode.UnsupportedJob, $"there is no systemctl in {host.SearchPath}"),
         _ => null,
     };
@@ -191,12 +191,12 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
         // The server has no conditions for a host without a cluster, and a backup may have begun since it looked at another.
         if (isProxmox && RunningTasks.On(host).Any(task => task.Type is "vzdump"))
         {
-            return Cause.NotReady("not restarted: a backup runs on this host. Try again after it, or force the restart");
+            return Cause.NotReady("not rebooted: a backup runs on this host. Try again after it, or force the reboot");
         }
 
         var inContainer = isProxmox ? await new ContainerBackupServers(host, Probe, clock).HostObstacle(stopping) : null;
         var obstacle = inContainer ?? new BackupServerFacts(host).RestartObstacle();
-        return obstacle is null ? null : Cause.NotReady($"not restarted: {obstacle}");
+        return obstacle is null ? null : Cause.NotReady($"not rebooted: {obstacle}");
     }
 
     private FirstProcess? FirstOfAll()

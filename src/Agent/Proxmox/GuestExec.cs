@@ -76,7 +76,7 @@ internal static class GuestExec
     public static Cause Refusal(string error) => error switch
     {
         _ when Says(error, "No QEMU guest agent configured") =>
-            new(JobCode.NoGuestAgent, "the VM has no QEMU guest agent configured; enable it in the VM's options (agent: 1) and restart the VM"),
+            new(JobCode.NoGuestAgent, "the VM has no QEMU guest agent configured; enable it in the VM's options (agent: 1) and reboot the VM"),
         _ when Says(error, "QEMU guest agent is not running") =>
             new(JobCode.GuestAgentSilent, "the QEMU guest agent is not running in the VM; install and start qemu-guest-agent there"),
         _ when Says(error, "got timeout") => TimedOut,

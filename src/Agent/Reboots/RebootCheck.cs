@@ -53,7 +53,7 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
         }
         else if (before.FindSilence() is { } silence)
         {
-            var warning = $"its services were not checked, since it could not be probed before the restart: {silence}";
+            var warning = $"its services were not checked, since it could not be checked before the restart: {silence}";
             entry.Finish(JobOutcome.Succeeded, end.Detail, end.ExitCode, warning: warning);
         }
         else
@@ -117,7 +117,7 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
     {
         if (order.Before is not [_, ..] before)
         {
-            entry.Fail(new(JobCode.NotStarted, "it could not be probed before the restart"));
+            entry.Fail(new(JobCode.NotStarted, "it could not be checked before the restart"));
             return;
         }
 
@@ -176,7 +176,7 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
         // That is the owner's setting. A rolling update, however, starts every guest that it has stopped.
         if (place is { HaManaged: false, Conf.OnBoot: false } && entry.Received.Job.Campaign is null)
         {
-            entry.Finish(JobOutcome.Succeeded, null, warning: "It was not probed. It stays stopped, since Start at boot is off.");
+            entry.Finish(JobOutcome.Succeeded, null, warning: "It was not checked. It stays stopped, since Start at boot is off.");
             return false;
         }
 

@@ -97,7 +97,7 @@ internal sealed class UnattendedReboot(
 
         if (file.HasPendingChanges)
         {
-            return new(JobCode.RestartNeedsPerson, "It has pending changes in Proxmox VE, which a restart applies. Restart it yourself.");
+            return new(JobCode.RestartNeedsPerson, "It has pending changes in Proxmox VE, which a reboot applies. Reboot it yourself.");
         }
 
         return null;

@@ -102,7 +102,7 @@ internal sealed class CopyTrial(GuestCopy copy, PatchGuest job, JournalEntry ent
         var probes = await checker.CheckBefore();
         if (probes.FindSilence() is { } silent)
         {
-            throw new StepException($"{which} cannot be probed: {silent}");
+            throw new StepException($"{which} cannot be checked: {silent}");
         }
 
         return probes;

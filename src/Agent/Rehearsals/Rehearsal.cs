@@ -132,7 +132,7 @@ internal sealed class Rehearsal(RehearsalHandler handler, PatchGuest job, Journa
         var boot = node.Host.BootId() ?? string.Empty;
         if (await steps.Once("boot", boot) != boot)
         {
-            throw new StepException("the host has restarted during the rehearsal");
+            throw new StepException("the host has rebooted during the rehearsal");
         }
 
         var copy = await Making.Run();

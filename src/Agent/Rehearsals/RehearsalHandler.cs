@@ -83,7 +83,7 @@ internal sealed class RehearsalHandler(PveNode node, PatchHandler patches, Patch
 
         if (!RunsCommands && policy.Probes?.Any(probe => probe.Command is not null) is true)
         {
-            return new(JobCode.NoProtection, "a probe runs a command, and this agent's configuration does not say custom_scripts: true");
+            return new(JobCode.NoProtection, "a health check runs a command, and this agent's configuration does not say custom_scripts: true");
         }
 
         return null;

@@ -7,10 +7,10 @@ internal static class RehearsalSteps
 {
     public const string Download = "Plan and download";
     public const string Copy = "Make the copy";
-    public const string Start = "Start and probe the copy";
+    public const string Start = "Start and check the copy";
     public const string Install = "Install on the copy";
-    public const string Restart = "Restart the copy";
-    public const string Probe = "Probe the copy again";
+    public const string Restart = "Reboot the copy";
+    public const string Probe = "Check the copy again";
     public const string Remove = "Remove the copy";
 
     /// <summary>All steps of a job, in order.</summary>

@@ -95,7 +95,7 @@ internal static class RehearsalVerdict
 
         if (failed is not [])
         {
-            return new(JobCode.RehearsalFailed, $"the copy is worse after the update: {CheckText.Summarize(failed)}");
+            return new(JobCode.RehearsalFailed, $"the copy failed its health checks after the update: {CheckText.Summarize(failed)}");
         }
 
         if (RehearsalPlan.Of(document) is null or { Changes: 0 })

@@ -49,7 +49,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
         if (kept != copy)
         {
             throw new StepException(
-                $"the restored guest {vmid} fails its probes ({CheckText.Summarize(tried.StillFailing!)}) and stays stopped; "
+                $"the restored guest {vmid} fails its health checks ({CheckText.Summarize(tried.StillFailing!)}) and stays stopped; "
                 + $"guest {old.Vmid} keeps its place. Delete guest {vmid} when you do not need it");
         }
 

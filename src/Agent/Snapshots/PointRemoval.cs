@@ -20,12 +20,12 @@ internal sealed class PointRemoval(PveGuest guest)
         var ours = file.Ours();
         if (ours.Any(snapshot => snapshot.Kept))
         {
-            return "it is worse since an update";
+            return "it has been unhealthy since an update";
         }
 
         if (ours.Any(snapshot => UpgradeKeeping.Keeps(snapshot, now)))
         {
-            return "one is the way back from its release upgrade. You can remove that one on the guest's page";
+            return "one is the restore point for its release upgrade. You can remove that one on the guest's page";
         }
 
         return null;
@@ -75,7 +75,7 @@ internal sealed class PointRemoval(PveGuest guest)
             if (!guest.MayRemove(file, ours))
             {
                 throw new StepException(
-                    $"snapshot {name} is the last good state of a guest that is worse. Fix the guest, roll it back, or accept its state");
+                    $"snapshot {name} is the last good state of a guest that is unhealthy. Fix the guest, roll it back, or accept its state");
             }
         }
 

@@ -78,7 +78,7 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
 
         if (StillWrong() is [_, ..] stillWrong)
         {
-            var reason = $"the project {undone[^1].Project.Name} was rolled back, and these probes still fail";
+            var reason = $"the project {undone[^1].Project.Name} was rolled back, and these health checks still fail";
             return saved with { Failed = stillWrong, NoRollback = reason, InDoubt = true };
         }
 
@@ -167,7 +167,7 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
         var text = string.Join(' ', undone.Take(3).Select(end => end.Problem));
         if (undone.Length > 3)
         {
-            text += $" Also undone: {Names(undone.Skip(3).Select(end => end.Project))}.";
+            text += $" Also rolled back: {Names(undone.Skip(3).Select(end => end.Project))}.";
         }
 
         var good = kept.Where(end => end is { Effect: PatchEffect.Changed, Evidence.Failed: [] });

@@ -176,7 +176,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
 
         if (job is LookAgain or PatchJob { Revert.IsAutomatic: true } && order.Look is null)
         {
-            return Cause.Invalid("it does not say what to probe");
+            return Cause.Invalid("it does not say what to check");
         }
 
         if (job.Target is not null && node is null)
@@ -201,7 +201,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
 
         if (order.Policy.Probes?.Any(probe => probe.Command is not null) is true)
         {
-            return new(JobCode.NoProtection, "a probe runs a command, and this agent's configuration does not say custom_scripts: true");
+            return new(JobCode.NoProtection, "a health check runs a command, and this agent's configuration does not say custom_scripts: true");
         }
 
         return null;

@@ -102,7 +102,7 @@ internal static class ReleaseObstacles
         var pending = Features(Array.Find(sections, section => section.StartsWith("pve:pending]", StringComparison.Ordinal)) ?? "");
         if (pending is not null && HasNesting(pending))
         {
-            return new(NestingMissing, Message, $"It is set, and waits for a restart. Run on its host: pct reboot {vmid}", Blocks: true);
+            return new(NestingMissing, Message, $"It is set, and waits for a reboot. Run on its host: pct reboot {vmid}", Blocks: true);
         }
 
         var others = (pending ?? features).Where(feature => !feature.StartsWith("nesting=", StringComparison.Ordinal));

@@ -13,12 +13,12 @@ namespace NannyOrleans.Agent.Updates;
 /// <summary>The titles of a release upgrade's steps.</summary>
 internal static class UpgradeTitles
 {
-    public const string Before = "Probes before";
+    public const string Before = "Health checks before";
     public const string Download = "Download";
     public const string Save = "Snapshot or backup";
     public const string Install = "Installation";
     public const string Restart = "Stop and start";
-    public const string After = "Probes after";
+    public const string After = "Health checks after";
     public const string Tidy = "Cleanup";
 
     /// <summary>Takes the place of the steps that are left.</summary>

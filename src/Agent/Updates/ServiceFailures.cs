@@ -49,12 +49,12 @@ internal static class ServiceFailures
         var failed = probed.Failed.ToChecks().Select(result => result.Id).ToHashSet();
         var owners = probed.Before.ToChecks().Where(old => failed.Contains(old.Id)).Select(old => old.Owner).OfType<CheckId>();
         var units = failed.Concat(owners).ToHashSet();
-        var cause = blamesNone ? string.Empty : " It ran old code before this update, or its configuration was changed while it ran.";
+        var cause = blamesNone ? string.Empty : " It ran outdated libraries before this update, or its configuration was changed while it ran.";
         return Listed(output, blamesNone ? "services_restarted" : "services_in_doubt")
             .Where(name => units.Contains(UnitOf(name)))
             .Take(Most)
             .Select(name => PlainText.Of(name, 80))
-            .Select(name => new ServiceFailure(name, $"{name} fails its probes after its restart.{cause}", IsBrokenByUpdate: false));
+            .Select(name => new ServiceFailure(name, $"{name} fails its health checks after its restart.{cause}", IsBrokenByUpdate: false));
     }
 
     /// <summary>Says whether a failure counts beside the probes.</summary>

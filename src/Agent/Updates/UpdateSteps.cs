@@ -270,7 +270,7 @@ internal sealed class Judge : IUpdateStep
     {
         if (Array.Find((await guest.Read()).Ours(), snapshot => snapshot.Kept) is { } kept)
         {
-            throw new StepException($"the guest is still marked as worse since an earlier update, and snapshot {kept.Name} is kept");
+            throw new StepException($"the guest is still marked as unhealthy since an earlier update, and snapshot {kept.Name} is kept");
         }
     }
 

@@ -37,7 +37,7 @@ internal static class UpdateVerdict
 
         var stopped = isVm ? JobCode.VmNotRunning : JobCode.ContainerNotRunning;
         var code = silent.Type is FailureType.Stopped ? stopped : JobCode.NoProtection;
-        return new(code, $"the guest cannot be probed: {silent}");
+        return new(code, $"the guest cannot be checked: {silent}");
     }
 
     /// <summary>The warning for containers that no probe has seen before the update; null when each engine has answered.</summary>
@@ -50,7 +50,7 @@ internal static class UpdateVerdict
         }
 
         var engine = silent.Id.Type is CheckType.Docker ? "Docker" : "Podman";
-        return $"{engine} did not answer before the update, so the probes do not cover its containers: check them yourself";
+        return $"{engine} did not answer before the update, so the health checks do not cover its containers: check them yourself";
     }
 
     /// <summary>Joins the probes before the update with the snapshot or backup that was made.</summary>
@@ -129,7 +129,7 @@ internal static class UpdateVerdict
             return probed;
         }
 
-        const string Reason = "its probes pass; stop and start it yourself, then accept or roll back";
+        const string Reason = "its health checks pass; stop and start it yourself, then accept or roll back";
         return probed with { Failed = [CheckId.ReleaseUpgrade.FailWith(problem)], Watched = null, NoRollback = Reason, InDoubt = true };
     }
 

@@ -30,7 +30,7 @@ internal static class CredentialFields
     public static string Code(string proof) =>
         $"""
         <input type="hidden" name="{Proof}" value="{Pages.Encode(proof)}">
-        <div class="field"><label for="totp">Code of your second factor</label>
+        <div class="field"><label for="totp">Code of two-factor authentication</label>
         <input id="totp" name="totp" required autofocus autocomplete="one-time-code" aria-describedby="totp-hint" {Pages.AsTyped}>
         <p id="totp-hint" class="faint">Enter the six digits from your authenticator app, or a recovery code.</p></div>
         """;

@@ -85,7 +85,7 @@ internal sealed class OidcOptions
 
         if (oidc.RoleClaim.Length is 0 && oidc.Grants.Count > 0)
         {
-            throw Section.Wrong("Oidc:RoleClaim", "It is missing, but roles are set. Name the claim that has a person's groups.");
+            throw Section.Wrong("Oidc:RoleClaim", "It is missing, but roles are set. Name the claim that has a user's groups.");
         }
 
         oidc.Provider = provider;

@@ -26,15 +26,15 @@ internal static class OwnAccountEndpoints
             .WithSummary("Change your own password. Ends all other sign-ins; with revoke_tokens personal access tokens, too.")
             .ProducesProblem(StatusCodes.Status401Unauthorized);
         account.MapGet(FactorPath, GetFactor).WithName("GetSecondFactor")
-            .WithSummary("Get whether your account has a second factor, and how many recovery codes are left.");
+            .WithSummary("Get whether your account has two-factor authentication, and how many recovery codes are left.");
         account.MapPost(FactorPath, BeginFactor).WithName("BeginSecondFactor")
-            .WithSummary("Create the secret of a second factor (TOTP, RFC 6238). It is active once a code was confirmed.")
+            .WithSummary("Create a secret for two-factor authentication (TOTP, RFC 6238). It is active once a code was confirmed.")
             .ProducesProblem(StatusCodes.Status401Unauthorized).ProducesProblem(StatusCodes.Status409Conflict);
         account.MapPost($"{FactorPath}/confirm", ConfirmFactor).WithName("ConfirmSecondFactor")
-            .WithSummary("Confirm the second factor with its first code. The ten recovery codes are in this answer and nowhere else.")
+            .WithSummary("Confirm two-factor authentication with its first code. The ten recovery codes are in this answer and nowhere else.")
             .ProducesProblem(StatusCodes.Status409Conflict);
         account.MapPost($"{FactorPath}/remove", RemoveFactor).WithName("RemoveSecondFactor")
-            .WithSummary("Remove your second factor, with password and code or recovery code.")
+            .WithSummary("Remove two-factor authentication, with password and code or recovery code.")
             .ProducesProblem(StatusCodes.Status401Unauthorized).ProducesProblem(StatusCodes.Status409Conflict);
     }
 
@@ -85,7 +85,7 @@ internal static class OwnAccountEndpoints
 
         return await factors.Begin(person) is { } secret
             ? TypedResults.Ok(new NewSecondFactorView(secret, $"otpauth://totp/NannyOrleans:{Uri.EscapeDataString(person.UserName!)}?secret={secret}&issuer=NannyOrleans"))
-            : TypedResults.Problem(new Refusal("has-second-factor", "The account has a second factor already; remove it first.").ToProblem());
+            : TypedResults.Problem(new Refusal("has-second-factor", "Two-factor authentication is already on for this account; remove it first.").ToProblem());
     }
 
     internal static async Task<Results<Ok<RecoveryCodesView>, ProblemHttpResult>> ConfirmFactor(
@@ -107,7 +107,7 @@ internal static class OwnAccountEndpoints
         var person = await Self(http, people);
         if (!person.TwoFactorEnabled)
         {
-            return TypedResults.Problem(new Refusal("no-second-factor", "The account has no second factor.").ToProblem());
+            return TypedResults.Problem(new Refusal("no-second-factor", "Two-factor authentication is off for this account.").ToProblem());
         }
 
         if (await passwords.Check(person, new(null, body.Value.Password, body.Value.Code, body.Value.RecoveryCode)) is { Person: null } answer)

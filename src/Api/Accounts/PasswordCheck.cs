@@ -37,7 +37,7 @@ internal readonly record struct PasswordAnswer(Person? Person, string Code, stri
         null, WrongCredentials, "User name and password do not match, or the account is locked.");
 
     /// <summary>Who reads this knows the password.</summary>
-    public static PasswordAnswer NeedsCode { get; } = new(null, SecondFactorRequired, "The account has a second factor: its code is needed too, or a recovery code.");
+    public static PasswordAnswer NeedsCode { get; } = new(null, SecondFactorRequired, "The account uses two-factor authentication: its code is needed too, or a recovery code.");
 
     public static PasswordAnswer WrongCode { get; } = new(null, WrongCredentials, "The code is wrong, was used before, or is too old.");
 

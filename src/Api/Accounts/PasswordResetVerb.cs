@@ -37,7 +37,7 @@ internal static class PasswordResetVerb
         a lock-out after wrong passwords is lifted. The reset is written to the audit log.
         The server may run meanwhile. The settings are the server's (NANNY_Silo__...).
 
-          {RemoveFactor}   also switch off the account's second factor
+          {RemoveFactor}   also switch off the account's two-factor authentication
 
         Exit codes: 0 done, 1 not done, 2 wrong usage.
         """;
@@ -87,7 +87,7 @@ internal static class PasswordResetVerb
         var detail = $"by a command on {Environment.MachineName}, as user {Environment.UserName}";
         if (removesFactor && hadFactor)
         {
-            detail += "; second factor removed";
+            detail += "; two-factor authentication removed";
         }
 
         await AuditCommands.Add(options, new(now, AuditEntry.System, Verb, $"person {person.UserName}", "done", detail));
@@ -102,8 +102,8 @@ internal static class PasswordResetVerb
         if (hadFactor)
         {
             lines.Add(removesFactor
-                ? "The second factor is switched off. Set up a new one after you sign in."
-                : $"The second factor is still needed. If it is lost too, run this again with {RemoveFactor}.");
+                ? "Two-factor authentication is switched off. Set up a new one after you sign in."
+                : $"Two-factor authentication is still needed. If it is lost too, run this again with {RemoveFactor}.");
         }
 
         if (await accounts.PersonalTokens.AnyAsync(token => token.PersonId == person.Id && token.ExpiresAt > now))
@@ -150,7 +150,7 @@ internal static class PasswordResetVerb
 
         if (PersonAccess.IsDisabled(person))
         {
-            throw new CannotStartException($"The account {person.UserName} is disabled. An administrator can enable it under People.");
+            throw new CannotStartException($"The account {person.UserName} is disabled. An administrator can enable it under Users.");
         }
 
         return person;

@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Attention;
@@ -17,7 +18,6 @@ internal static class FailureNeeds
     public const string Filter =
         "update_failure!=null&&update_status!=null&&update_failure!='container-not-running'&&update_failure!='cancelled'";
 
-    private const string Undone = "Update undone";
 
     /// <summary>The row of a failure.</summary>
     /// <param name="machine">The machine's id.</param>
@@ -91,11 +91,7 @@ internal static class FailureNeeds
     {
         var end = message.IndexOf(". ", StringComparison.Ordinal);
         var first = (end < 0 ? message : message[..end]).TrimEnd('.');
-        if (first.StartsWith(Undone, StringComparison.Ordinal))
-        {
-            return $"{first}.";
-        }
-
-        return first is "" ? $"{Undone}." : $"{Undone}: {char.ToLowerInvariant(first[0])}{first[1..]}.";
+        first = RollbackText.FindCause(first) ?? first;
+        return first is "" ? $"{RollbackText.Title}." : $"{RollbackText.Title}: {char.ToLowerInvariant(first[0])}{first[1..]}.";
     }
 }

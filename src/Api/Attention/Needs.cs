@@ -127,7 +127,7 @@ internal sealed class Needs
         }
         else
         {
-            row = new(NeedRank.Approval, cluster, $"The restart of {campaign.Current} needs approval.", new("Review", page))
+            row = new(NeedRank.Approval, cluster, $"The reboot of {campaign.Current} needs approval.", new("Review", page))
             {
                 Detail = "The rolling update waits for it.",
             };

@@ -43,7 +43,7 @@ internal static class UpgradeLinks
     /// <summary>Says why a machine is not upgraded from here.</summary>
     public static string WhyNot(AgentRow row) => row switch
     {
-        HostRow => "A host has no way back, so you upgrade it yourself.",
+        HostRow => "A node upgrade can't be rolled back, so you upgrade it yourself.",
         GuestRow { ProxmoxType: "qemu" } or { ProxmoxRole: "vm" } => "NannyOrleans does not upgrade the release of a VM.",
         GuestRow { Entrypoint: not null } => "It was made from an image. Create it again from a newer image.",
         GuestRow { Template: true } or GuestRow { ReplacedBy: not null } or GuestRow { DeletedAt: not null } =>

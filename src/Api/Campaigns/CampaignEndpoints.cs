@@ -32,14 +32,14 @@ internal static class CampaignEndpoints
         routes.MapPost("/api/campaigns", StartMany).WithTags("Campaigns").Needs(Powers.Operate).WithName("StartCampaigns")
             .WithSummary("Start rolling updates of several clusters at once. The answer says of each cluster what became of it.");
         campaigns.MapPost("/", Start).Needs(Powers.Operate).WithName("StartCampaign")
-            .WithSummary("Start a rolling update: update a cluster host by host, with restarts where needed. It keeps quorum.");
+            .WithSummary("Start a rolling update: update a cluster node by node, with reboots where needed. It keeps quorum.");
         campaigns.MapPost("/plan", Plan).Needs(Powers.View).WithName("PlanCampaign")
-            .WithSummary("Plan a rolling update: its restarts, downtimes and obstacles, host by host. Changes nothing.")
+            .WithSummary("Plan a rolling update: its reboots, downtimes and obstacles, node by node. Changes nothing.")
             .ThatChangesNothing();
         campaigns.MapGet("/", List).Needs(Powers.View).WithName("ListCampaigns")
             .WithSummary("List a cluster's rolling updates, newest first, 100 a page.");
         campaigns.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetCampaign")
-            .WithSummary("Get one rolling update, with the step of each host.");
+            .WithSummary("Get one rolling update, with the step of each node.");
         campaigns.MapGet("/{id}/plan", GetPlan).Needs(Powers.View).WithName("GetCampaignPlan")
             .WithSummary("Get the plan with which a rolling update was started.");
         campaigns.MapGet("/{id}/timeline", Timeline).Needs(Powers.View).WithName("GetCampaignTimeline")
@@ -48,7 +48,7 @@ internal static class CampaignEndpoints
             .Produces<IEnumerable<CampaignEvent>>().ProducesValidationProblem().ProducesProblem(StatusCodes.Status404NotFound);
         campaigns.MapPost("/{id}/pause", Pause).Needs(Powers.Operate).WithName("PauseCampaign")
             .WithSummary("Pause a rolling update at its next check. "
-                + "A host that is being emptied stays in maintenance mode until it is resumed or ended.");
+                + "A node that is being drained stays in maintenance mode until it is resumed or ended.");
         campaigns.MapPost("/{id}/resume", Resume).Needs(Powers.Operate).Accepts<ResumeRequest>(isOptional: true, "application/json", "*/*").WithName("ResumeCampaign")
             .WithSummary("Resume a rolling update after a pause or halt, retrying what failed.");
         campaigns.MapPost("/{id}/abort", Abort).Needs(Powers.Operate).WithName("AbortCampaign")
@@ -56,9 +56,9 @@ internal static class CampaignEndpoints
         campaigns.MapPost("/{id}/skip", SkipEndpoint.Skip).Needs(Powers.Operate).WithName("SkipGuest")
             .WithSummary("Skip a guest at which a rolling update has halted. It goes on when no other guest has halted it.");
         campaigns.MapPost("/{id}/skip-host", SkipEndpoint.SkipHost).Needs(Powers.Operate).WithName("SkipHost")
-            .WithSummary("Skip the host at which a rolling update has halted, and go on with the next. Refused where that is not safe.");
+            .WithSummary("Skip the node at which a rolling update has halted, and go on with the next. Refused where that is not safe.");
         campaigns.MapPost("/{id}/approve", Approve).Needs(Powers.Approve).WithName("ApproveReboot")
-            .WithSummary("Approve the restart of a host that waits for it. With by_hand: say that your work on the host is done.");
+            .WithSummary("Approve the reboot of a node that waits for it. With by_hand: say that your work on the node is done.");
     }
 
     /// <param name="query">What is wanted.</param>
@@ -357,7 +357,7 @@ internal static class CampaignEndpoints
         {
             return Problems.Invalid(new Dictionary<string,
                 string[]>
-            { ["node"] = ["It must be the name of the host that may be restarted."] });
+            { ["node"] = ["It must be the name of the node that may be rebooted."] });
         }
 
         var (_, asked, none) = await Find(cluster, id, who, grains);

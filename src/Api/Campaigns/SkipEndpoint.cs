@@ -52,7 +52,7 @@ internal static class SkipEndpoint
     {
         if (!NodeName.TryParse(body.Value.Node, null, out var node))
         {
-            return Problems.Invalid(new Dictionary<string, string[]> { ["node"] = ["It must be the name of the host that is skipped."] });
+            return Problems.Invalid(new Dictionary<string, string[]> { ["node"] = ["It must be the name of the node that is skipped."] });
         }
 
         var (found, campaign, problem) = await CampaignEndpoints.Find(cluster, id, who, grains);

@@ -22,12 +22,12 @@ internal static class ClusterEndpoints
     {
         var clusters = routes.MapGroup("/api/clusters").Needs(Powers.View).WithTags("Clusters");
         clusters.MapGet("/", List).WithName("ListClusters")
-            .WithSummary("List clusters: quorum, votes, HA, Ceph, storages, and what hosts and guests have and use. All of them, or a page; the total is in X-Total-Count.")
+            .WithSummary("List clusters: quorum, votes, HA, Ceph, storages, and what nodes and guests have and use. All of them, or a page; the total is in X-Total-Count.")
             .Produces<IEnumerable<ClusterOverview>>().ProducesValidationProblem();
         routes.MapGet("/api/summary", Summary).Needs(Powers.View).WithTags("Clusters").WithName("GetSummary")
             .WithSummary("Get all clusters and machines in a few numbers: quorum, pending updates, restarts needed.");
         routes.MapGet("/api/summary/history", History).Needs(Powers.View).WithTags("Clusters").WithName("GetSummaryHistory")
-            .WithSummary("Get the machines by verdict on each of the 29 days before today. A day that was not recorded is missing.");
+            .WithSummary("Get the machines by status on each of the 29 days before today. A day that was not recorded is missing.");
         clusters.MapGet("/{id}", Get).WithName("GetCluster").WithSummary("Get one cluster, by its id or name.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         clusters.MapGet("/{id}/nodes", Nodes).WithName("ListNodes").WithSummary("List a cluster's hosts, without their guests.")

@@ -58,7 +58,7 @@ internal sealed class OpenPages
         var person = http.User.GetClaim(OpenIddictConstants.Claims.Subject) ?? string.Empty;
         if (!Enter(person))
         {
-            throw new TooManyRequestsException($"One person has {Most} pages open: no more is connected until one is closed.", TimeSpan.FromMinutes(1));
+            throw new TooManyRequestsException($"One user has {Most} pages open: no more is connected until one is closed.", TimeSpan.FromMinutes(1));
         }
 
         try

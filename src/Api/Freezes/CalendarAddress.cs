@@ -245,7 +245,7 @@ internal static class CalendarAddress
         HttpStatusCode.Unauthorized when address.UserInfo is "" => $"It asks for a sign-in. {AddPassword}",
         HttpStatusCode.Unauthorized when !IsSameServer(url, address) =>
             $"{address.Authority} redirects there, and a password is not sent on. Give the final address, with user and password.",
-        HttpStatusCode.Unauthorized => "It does not accept the user and password. Check them. With a second factor, use an app password.",
+        HttpStatusCode.Unauthorized => "It does not accept the user and password. Check them. With two-factor authentication, use an app password.",
         HttpStatusCode.Forbidden => "It does not allow the access. Share the calendar with this user, or use its public or secret link.",
         HttpStatusCode.NotFound or HttpStatusCode.Gone =>
             "There is no calendar at this address, or it is not shared any more. Copy its link again.",

@@ -82,7 +82,7 @@ internal static class DeviceEndpoints
         {
             await refusals.Note(new(Audited.Actor(approver), "approve-agent", asked.GetClaim(AgentClaims.Node)!, Audited.Address(http), "forbidden"));
             return IsCommandLine(http)
-                ? Forbid(http, "Only an administrator of all clusters can approve or deny a host.")
+                ? Forbid(http, "Only an administrator of all clusters can approve or deny a node.")
                 : await Page(http, Code(ticket), asked, "Only an administrator can approve a host.", HttpStatusCode.Forbidden);
         }
 
@@ -301,9 +301,9 @@ internal static class DeviceEndpoints
         }
 
         return $"""
-            <p>This Proxmox VE host asks to be managed by this server, with root rights. An administrator can approve it.
-            The other hosts of its cluster then need no approval.</p>
-            <dl class="facts"><dt>Host</dt><dd>{host}</dd>
+            <p>This Proxmox VE node asks to be managed by this server, with root rights. An administrator can approve it.
+            The other nodes of its cluster then need no approval.</p>
+            <dl class="facts"><dt>Node</dt><dd>{host}</dd>
             <dt>Cluster</dt><dd>{Pages.Encode(asked.GetClaim(Registration.ClusterName))}</dd>
             <dt>Id</dt><dd><code>{id}</code></dd></dl>
             {Compare}

@@ -26,9 +26,9 @@ internal static class UpgradeCheckEndpoints
     public static void MapUpgradeChecks(this IEndpointRouteBuilder routes)
     {
         routes.MapGet("/api/upgrade-checks", Get).Needs(Powers.View).WithTags("Host upgrades").WithName("GetUpgradeChecks")
-            .WithSummary("Get the last result of pve8to9 for all hosts, a cluster or one host. Failures come first.");
+            .WithSummary("Get the last result of pve8to9 for all nodes, a cluster or one node. Failures come first.");
         routes.MapPost("/api/upgrade-checks", Start).Needs(Powers.Operate).WithTags("Host upgrades").WithName("StartUpgradeChecks")
-            .WithSummary("Run pve8to9 --full on all hosts, a cluster or one host. It installs nothing.");
+            .WithSummary("Run pve8to9 --full on all nodes, a cluster or one node. It installs nothing.");
     }
 
     /// <param name="cluster">Only this cluster, by its id or name.</param>

@@ -19,7 +19,7 @@ internal static class AuthorityVerb
     {
         if (args is not ([_] or [_, "--fingerprint"]))
         {
-            Console.Error.WriteLine($"usage: nanny-api {Verb} [--fingerprint]\nPrints the server's own certificate authority in PEM.");
+            Console.Error.WriteLine($"usage: nanny-api {Verb} [--fingerprint]\nPrints the server's own CA in PEM.");
             return args is [_, "--help" or "-h"] ? 0 : 2;
         }
 

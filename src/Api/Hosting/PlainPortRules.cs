@@ -41,7 +41,7 @@ internal static class PlainPortRules
         }
 
         var cure = secure is null ? "Close it on the server itself." : $"Sign in at {secure}, and close it there.";
-        return new("would-lock-out", $"You may be using the plain port yourself. {cure}");
+        return new("would-lock-out", $"You may be using the HTTP port yourself. {cure}");
     }
 
     /// <summary>Names the agents that closing would or might cut off; null when there are none.</summary>
@@ -53,12 +53,12 @@ internal static class PlainPortRules
         var sentences = new List<string>();
         if (plain.Length > 0)
         {
-            sentences.Add($"These agents use the plain port: {Names(plain)}. Run the install line with https:// on them.");
+            sentences.Add($"These agents use the HTTP port: {Names(plain)}. Run the install line with https:// on them.");
         }
 
         if (away.Length > 0)
         {
-            sentences.Add($"These agents are not connected, so they may need the plain port: {Names(away)}.");
+            sentences.Add($"These agents are not connected, so they may need the HTTP port: {Names(away)}.");
         }
 
         return sentences.Count is 0 ? null : new(ClosePlainPortRequest.AgentsInTheWay, string.Join(' ', sentences));

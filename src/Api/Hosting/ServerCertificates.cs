@@ -108,7 +108,7 @@ internal sealed partial class ServerCertificates(ILoggerFactory loggers, OwnCert
             5256,
             LogLevel.Warning,
             "{Name} keeps the server's own certificate, because hosts may depend on it and this machine does not trust yours. "
-            + "To use yours, add its authority to the hosts that use this name, and then to this machine.")]
+            + "To use yours, add its CA to the hosts that use this name, and then to this machine.")]
         public static partial void NotTrusted(ILogger logger, string name);
     }
 }

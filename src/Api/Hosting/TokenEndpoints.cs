@@ -96,7 +96,7 @@ internal static class TokenEndpoints
 
         if (old.GetClaim(SignIns.StampClaim) != person.SecurityStamp)
         {
-            return Refuse("The account's password or second factor has changed since. Sign in again.");
+            return Refuse("The account's password or two-factor authentication has changed since. Sign in again.");
         }
 
         if (request.IsDeviceCodeGrantType())

@@ -11,14 +11,14 @@ namespace NannyOrleans.Api.Http;
 internal sealed record MissingRight(string Words)
 {
     /// <summary>An agent's token is shown where people and programs are let in.</summary>
-    public const string OfAgent = "This is the token of a host's agent; people and programs have their own.";
+    public const string OfAgent = "This is the token of a host's agent; users and programs have their own.";
 
     /// <summary>Somebody has a token that is good for nothing here, or an account that was taken away.</summary>
     public const string OfNobody =
         "This token gives no access to the API: it has no API scope, or its account may not sign in any more.";
 
     /// <summary>A program's token is shown where the person himself is wanted.</summary>
-    public const string OfProgram = "A person must sign in for this. A token for programs is not accepted.";
+    public const string OfProgram = "A user must sign in for this. A token for programs is not accepted.";
 
     /// <summary>Somebody is no agent.</summary>
     public const string OfPerson = "This is for the agents of hosts.";

@@ -56,7 +56,7 @@ internal static class Problems
 
     /// <summary>Who started a campaign does not approve its reboots, where duties are separated: 403.</summary>
     public static ProblemDetails OwnCampaign() => Of(
-        StatusCodes.Status403Forbidden, "own-campaign", "On this server, the person who started a rolling update can't approve its restarts. Somebody else must approve them.");
+        StatusCodes.Status403Forbidden, "own-campaign", "On this server, the user who started a rolling update can't approve its reboots. Somebody else must approve them.");
 
     /// <summary>Nothing that can be read has this id, and not all can be read: 503.</summary>
     public static ProblemDetails Unread(string id) => Of(

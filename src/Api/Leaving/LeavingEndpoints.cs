@@ -24,7 +24,7 @@ internal static class LeavingEndpoints
             .WithSummary(
                 "Forget a host, machine or deleted guest: ends its tasks, revokes its agent, drops tags and holds. History stays.");
         api.MapDelete("/clusters/{id}", ForgetCluster).WithName("ForgetCluster")
-            .WithSummary("Forget a cluster with all its hosts and guests. Nothing changes on the hosts.");
+            .WithSummary("Forget a cluster with all its hosts and guests. Nothing changes on the nodes.");
         api.MapGet("/successions", Suggest).WithName("ListSuccessions")
             .WithSummary("List new hosts that seem to replace hosts that no longer report, among the 100 newest of each.");
         api.MapPost("/agents/{id}/replace", Replace).WithName("ReplaceAgent")

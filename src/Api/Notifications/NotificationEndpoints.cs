@@ -189,7 +189,7 @@ internal static class NotificationEndpoints
     {
         if (target.CaCertificate is not null)
         {
-            return ", trusts its own authority";
+            return ", trusts its own CA";
         }
 
         return target.Fingerprint is null ? string.Empty : $", trusts {target.Fingerprint}";

@@ -43,7 +43,7 @@ internal sealed record OperationListRequest
     };
 
     /// <summary>One or several statuses.</summary>
-    [Description("Any of these, separated by commas: pending, running, succeeded (completed), failed, interrupted, cancelled. For restarts also timeout, which failed does not include.")]
+    [Description("Any of these, separated by commas: pending, running, succeeded (completed), failed, interrupted, cancelled. For reboots also timeout, which failed does not include.")]
     [FromQuery(Name = "status")]
     public string? Status { get; init; }
 

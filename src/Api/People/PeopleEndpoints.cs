@@ -28,7 +28,7 @@ internal static class PeopleEndpoints
             .WithSummary("Change an account's password, roles or disabled. A new password, or disabling, ends all its sign-ins.")
             .ProducesProblem(StatusCodes.Status409Conflict);
         people.MapDelete("/{person}/second-factor", RemoveFactor).WithName("RemovePersonsSecondFactor")
-            .WithSummary("Remove the second factor of somebody who has lost it, with the recovery codes. Ends their sign-ins.");
+            .WithSummary("Remove two-factor authentication of somebody who has lost it, with the recovery codes. Ends their sign-ins.");
         people.MapDelete("/{person}", Remove).WithName("DeletePerson").WithSummary("Delete an account. Its entries stay in the audit log.");
     }
 
@@ -200,7 +200,7 @@ internal static class PeopleEndpoints
 
         if (!found.TwoFactorEnabled)
         {
-            notice.Say($"{found.UserName} had no second factor.");
+            notice.Say($"{found.UserName} had no two-factor authentication.");
         }
 
         await factors.Remove(found);

@@ -35,7 +35,7 @@ internal static class ProtectionEndpoints
         protections.MapGet("/{scope}/preview", Preview).Needs(Powers.View).WithName("PreviewProtection")
             .WithSummary("List the guests of a scope that could not have their protection with another method. It changes nothing.");
         protections.MapPut("/{scope}", Put).Needs(Powers.Operate).WithName("PutProtection")
-            .WithSummary("Set a scope's protection. Only an administrator adds a probe that runs a command.");
+            .WithSummary("Set a scope's protection. Only an administrator adds a health check that runs a command.");
         protections.MapDelete("/{scope}", Remove).Needs(Powers.Operate).WithName("DeleteProtection")
             .WithSummary("Remove a scope's protection, so that it inherits from the wider scopes.");
     }

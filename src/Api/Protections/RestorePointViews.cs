@@ -17,7 +17,7 @@ internal static class RestorePointViews
         if (RestorePoint.UpdateOf(point.Name) is null)
         {
             kind = "backup";
-            warning = $"The backup is {age} old. A new guest is restored from it, and takes over if its probes pass. "
+            warning = $"The backup is {age} old. A new guest is restored from it, and takes over if its health checks pass. "
                 + $"{guest.Name} is shut down and kept: its work since the backup is not in the new guest.";
         }
         else
@@ -31,7 +31,7 @@ internal static class RestorePointViews
         string[] undoes = [.. option.Undone.SelectMany(update => update.Findings?.Packages ?? []).Select(package => $"{package}")];
         if (option.IsOfWorseGuest)
         {
-            warning = $"It was made while the guest was worse, so going back to it does not fix the guest. {warning}";
+            warning = $"It was made while the guest was unhealthy, so going back to it does not fix the guest. {warning}";
         }
 
         if (option.RewindsServer())
@@ -54,8 +54,8 @@ internal static class RestorePointViews
 
     private static string? NoteOf(RollbackOption option) => option switch
     {
-        { IsLastGood: true } => "last good state, before the guest became worse",
-        { IsOfWorseGuest: true } => "made while the guest was worse",
+        { IsLastGood: true } => "last good state, before the guest became unhealthy",
+        { IsOfWorseGuest: true } => "made while the guest was unhealthy",
         _ => null,
     };
 

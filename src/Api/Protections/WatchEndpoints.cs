@@ -23,11 +23,11 @@ internal static class WatchEndpoints
     {
         var agent = routes.MapGroup("/api/agents/{id}").WithTags("Protection");
         agent.MapGet("/aftercare", Get).Needs(Powers.View).WithName("GetAftercare")
-            .WithSummary("Get whether a machine is worse since an update, or still waits for its second round of probes.");
+            .WithSummary("Get whether a machine has been unhealthy since an update, or still waits for its second health check.");
         agent.MapPost("/probe", Probe).Needs(Powers.Operate).WithName("ProbeAgain")
-            .WithSummary("Probe a machine that is marked as worse, without waiting for its next round of probes.");
+            .WithSummary("Check a machine that is marked as unhealthy, without waiting for its next health check.");
         agent.MapPost("/accept", Accept).Needs(Powers.Operate).WithName("AcceptState")
-            .WithSummary("Accept the state of a machine that is marked as worse, or has an open failure. "
+            .WithSummary("Accept the state of a machine that is marked as unhealthy, or has an open failure. "
                 + "Schedules update it again, and its snapshot is removed when it expires.");
     }
 

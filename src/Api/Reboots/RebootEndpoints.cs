@@ -22,15 +22,15 @@ internal static class RebootEndpoints
         var reboots = routes.MapGroup("/api/reboots").WithTags("Reboots");
         reboots.MapPost("/", Start).Needs(Powers.Operate).WithName("StartReboot")
             .WithSummary(
-                "Restart a host, guest or machine. Waits while packages are being changed there. If a condition is not met, the answer "
+                "Reboot a host, guest or machine. Waits while packages are being changed there. If a condition is not met, the answer "
                 + "is 409 cluster-not-ready, and gates lists the conditions.");
         reboots.MapGet("/", List).Needs(Powers.View).WithName("ListReboots")
-            .WithSummary("List restarts, running and ended, newest first, 100 a page. The total is in X-Total-Count.")
+            .WithSummary("List reboots, running and ended, newest first, 100 a page. The total is in X-Total-Count.")
             .Produces<IEnumerable<RebootView>>().ProducesValidationProblem();
         reboots.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetReboot")
-            .WithSummary("Get one restart: whether it is over, and how it ended.");
+            .WithSummary("Get one reboot: whether it is over, and how it ended.");
         reboots.MapPost("/{id}/cancel", Cancel).Needs(Powers.Operate).WithName("CancelReboot")
-            .WithSummary("Cancel a restart that has not begun.");
+            .WithSummary("Cancel a reboot that has not begun.");
     }
 
     internal static async Task<Results<Accepted<RebootView>, ValidationProblem, ProblemHttpResult>> Start(

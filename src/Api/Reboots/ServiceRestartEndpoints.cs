@@ -17,7 +17,7 @@ internal static class ServiceRestartEndpoints
     public static void MapServiceRestarts(this IEndpointRouteBuilder routes) =>
         routes.MapPost("/api/service-restarts", Start).WithTags("Reboots").Needs(Powers.Operate).WithName("RestartServices")
             .WithSummary(
-                "Restart the services that run old code in a guest or machine; or in many, which answers a batch. Read and cancel its "
+                "Restart the services that use outdated libraries in a guest or machine; or in many, which answers a batch. Read and cancel its "
                 + "task under /api/patches.")
             .AnswersOneOf(StatusCodes.Status202Accepted, typeof(PatchView), typeof(BatchView));
 

@@ -10,6 +10,6 @@ internal static partial class ReportCauses
 
     [GeneratedRegex(
         @"(?<=\.) (?:An administrator can|If you|To accept|To stay with|Otherwise|Upgrade (?:it|to|NannyOrleans)|Sign in"
-        + @"|(?:Check|Start|Restart|Update|Build|Change|End) (?:it|them|the|again))\b.*?\.(?= |$)")]
+        + @"|(?:Check|Start|Restart|Reboot|Update|Build|Change|End) (?:it|them|the|again))\b.*?\.(?= |$)")]
     private static partial Regex Cure();
 }

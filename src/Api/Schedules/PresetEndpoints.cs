@@ -20,7 +20,7 @@ internal static class PresetEndpoints
 
     public static void MapPresets(this IEndpointRouteBuilder routes) =>
         routes.MapPost("/api/presets/homelab", AddPreset).WithTags("Schedules").Needs(Powers.Operate).WithName("AddHomelabPreset")
-            .WithSummary("Create a homelab's schedules: guests on Sunday, hosts on the first Saturday with approval.");
+            .WithSummary("Create a homelab's schedules: guests on Sunday, nodes on the first Saturday with approval.");
 
     internal static async Task<Results<Ok<ScheduleView[]>, ValidationProblem, ProblemHttpResult>> AddPreset(
         JsonBody<PresetRequest> body, Requester who, HttpContext http, IGrainFactory grains, Previews previews, UpdateSources sources,
@@ -116,7 +116,7 @@ internal static class PresetEndpoints
 
     private static async Task<string?> WhyUnprotected(Schedule guests, PresetRequest request, IGrainFactory grains)
     {
-        const string Off = "Protection is off: a guest without a setting of its own gets no snapshot, and a bad update is not undone.";
+        const string Off = "Protection is off: a guest without a setting of its own gets no snapshot, and a bad update is not rolled back.";
         var stored = await grains.GetGrain<IGroupsGrain>(0).All();
         var ofAll = stored.Protections.GetValueOrDefault(ProtectionScopes.Default) ?? new();
         var effective = guests.Patch.Protection?.Over(ofAll) ?? ofAll;
@@ -127,7 +127,7 @@ internal static class PresetEndpoints
 
         if (effective.Method is not null)
         {
-            return $"{Off} A person has chosen the method none, and that was not changed.";
+            return $"{Off} A user has chosen the method none, and that was not changed.";
         }
 
         return request.Protect is true

@@ -162,7 +162,7 @@ internal static class RunEndpoints
         if (access.SeparationOfDuties && run?.Schedule.OwnerId == who.Id)
         {
             return TypedResults.Problem(
-                Problems.Forbidden("You saved this schedule, so on this server another person must approve its plans."));
+                Problems.Forbidden("You saved this schedule, so on this server another user must approve its plans."));
         }
 
         if (run is null)

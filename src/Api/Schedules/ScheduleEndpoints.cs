@@ -256,5 +256,5 @@ internal static class ScheduleEndpoints
     private static ProblemHttpResult None(string name) => TypedResults.Problem(Problems.NotFound("schedule", name));
 
     internal const string Named = "The schedule's name.";
-    internal const string Protects = "true: with protection turned on for all guests, unless a person has chosen their method.";
+    internal const string Protects = "true: with protection turned on for all guests, unless a user has chosen their method.";
 }

@@ -138,7 +138,7 @@ internal static class ScheduledCall
         var (order, errors) = request.Read(schedule.Patch.RequestedBy, schedule.ChangedAt);
         if (request.ByHand)
         {
-            errors["by_hand"] = ["A schedule can't wait for a person to upgrade a host. Start such a rolling update yourself."];
+            errors["by_hand"] = ["A schedule can't wait for a user to upgrade a node. Start such a rolling update yourself."];
             return (schedule, errors);
         }
 

@@ -29,7 +29,7 @@ internal static class UpgradeEndpoints
             .WithSummary("Upgrade a host's agent to the server's version. The old one comes back unless the new one reports in a minute.");
         agents.MapPost("/upgrade", Many).WithName("UpgradeAgents")
             .WithSummary(
-                "Upgrade the outdated agents that a filter selects, 1,000 at most: host by host in each cluster, until one fails.");
+                "Upgrade the outdated agents that a filter selects, 1,000 at most: node by node in each cluster, until one fails.");
         routes.MapGet("/api/upgrades", List).Needs(Powers.View).WithTags("Agents").WithName("ListAgentUpgrades")
             .WithSummary("List upgrades of agents, the newest 1,000.");
     }

@@ -184,7 +184,7 @@ public record CampaignRequest(string? Mode) : IAudited
     {
         if (order.Mode is not PatchMode.Apply)
         {
-            errors.TryAdd("mode", ["With by_hand it must be apply: guests are moved. To see what would happen, ask for the plan."]);
+            errors.TryAdd("mode", ["With by_hand it must be apply: guests are migrated. To see what would happen, ask for the plan."]);
         }
 
         (string Field, bool IsGiven)[] others =
@@ -203,7 +203,7 @@ public record CampaignRequest(string? Mode) : IAudited
         ];
         foreach (var (field, _) in others.Where(other => other.IsGiven))
         {
-            errors[field] = ["It does not go with by_hand, which installs nothing, restarts nothing and has no time limit. Leave it out."];
+            errors[field] = ["It does not go with by_hand, which installs nothing, reboots nothing and has no time limit. Leave it out."];
         }
     }
 
@@ -299,7 +299,7 @@ public record CampaignRequest(string? Mode) : IAudited
     {
         if (!NodeName.TryParse(name, null, out var node))
         {
-            errors[field] = ["It must be the name of a host."];
+            errors[field] = ["It must be the name of a node."];
         }
 
         return node;

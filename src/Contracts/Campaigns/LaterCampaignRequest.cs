@@ -35,7 +35,7 @@ public sealed record LaterCampaignRequest(string? Mode) : CampaignRequest(Mode)
         }
         else if (ByHand)
         {
-            errors["start_at"] = ["A rolling update that waits for a person can't start later. Start it when you are there."];
+            errors["start_at"] = ["A rolling update that waits for a user can't start later. Start it when you are there."];
         }
         else if (order?.WindowEnd < start?.AddMinutes(1) || order?.WindowEnd > start + OneTime.LongestWindow)
         {

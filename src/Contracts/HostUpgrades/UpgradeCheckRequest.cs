@@ -13,7 +13,7 @@ public sealed record UpgradeCheckRequest(string? Cluster = null, string? AgentId
         var errors = new Dictionary<string, string[]>();
         if (Cluster is not null && AgentId is not null)
         {
-            errors["cluster"] = ["Name a cluster or a host, not both."];
+            errors["cluster"] = ["Name a cluster or a node, not both."];
         }
 
         return errors;

@@ -30,7 +30,7 @@ internal sealed record UpgradeTask(WorkKind Work, ReleaseFindings? Release, Rehe
     public string Result => this switch
     {
         { Work: not WorkKind.ReleaseUpgrade, Blockers: > 0 } => $"Blocked by {Wording.Count(Blockers, "obstacle")}",
-        { Rehearsal: { NotTried: [_, ..] untried } tried } => $"{Worked(tried)}, {Wording.Count(untried.Count, "probe")} not tried",
+        { Rehearsal: { NotTried: [_, ..] untried } tried } => $"{Worked(tried)}, {Wording.Count(untried.Count, "health check")} not tried",
         { Rehearsal: { } tried } => Worked(tried),
         { Release: null or { Packages: [] } } when Work.IsOfRelease() => "No upgrade found, or it is held",
         _ when Work.IsRehearsal() => "Nothing was tried on a copy",

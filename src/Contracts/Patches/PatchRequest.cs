@@ -258,7 +258,7 @@ public sealed record PatchRequest(string? AgentId = null, [property: Required] s
 
         if (Protection is { Probes: [_, ..] })
         {
-            errors["protection.probes"] = ["Probes are set for a guest or group: PUT /api/protections/{scope}."];
+            errors["protection.probes"] = ["Health checks are set for a guest or group: PUT /api/protections/{scope}."];
         }
         else if (Protection is { NeverRestart: [_, ..] })
         {

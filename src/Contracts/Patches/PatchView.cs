@@ -310,7 +310,7 @@ public sealed record PatchView : PatchOptions
         { Mode: not PatchMode.Apply } or { ExitCode: null } or { Failure.Code: "result-lost" } => null,
         { Evidence.Unprotected: { } reason } => $"Installed without a snapshot or backup: {reason}.",
         { Evidence: null, Protection: { } asked } when asked.Saves() || asked.Probes is [_, ..] =>
-            "Installed without a snapshot, backup or probes: the agent is too old for them.",
+            "Installed without a snapshot, backup or health checks: the agent is too old for them.",
         _ => null,
     };
 }

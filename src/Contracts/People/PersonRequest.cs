@@ -45,7 +45,7 @@ public sealed partial record PersonRequest : IAudited
         var errors = new Dictionary<string, string[]>();
         if (isNew ? UserName is null || !Names().IsMatch(UserName) : UserName is not null)
         {
-            errors["user_name"] = [isNew ? "It must be 1 to 64 letters, digits and - . _ @ +" : "It can't be changed; tasks and the audit log name people by it."];
+            errors["user_name"] = [isNew ? "It must be 1 to 64 letters, digits and - . _ @ +" : "It can't be changed; tasks and the audit log name users by it."];
         }
 
         if (Password.ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null) && (Password.ValueKind is not JsonValueKind.String || IsOdd(Password) || PasswordText!.Length is < PasswordLength.Least or > PasswordLength.Most))

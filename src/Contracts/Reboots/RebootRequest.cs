@@ -24,7 +24,7 @@ public sealed record RebootRequest(
         var errors = new Dictionary<string, string[]>();
         if (string.IsNullOrWhiteSpace(AgentId))
         {
-            errors["agent_id"] = ["It is missing: the id or name of the host, guest or machine to restart."];
+            errors["agent_id"] = ["It is missing: the id or name of the host, guest or machine to reboot."];
         }
 
         if (Reason?.Length > MaxReason)

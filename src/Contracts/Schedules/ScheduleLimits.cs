@@ -33,7 +33,7 @@ public static class ScheduleLimits
             return null;
         }
 
-        return $"{Wording.Count(ways.Nothing, "guest gets", "guests get")} no snapshot or backup. A bad update can't be undone there.";
+        return $"{Wording.Count(ways.Nothing, "guest gets", "guests get")} no snapshot or backup. A bad update can't be rolled back there.";
     }
 
     /// <summary>Says that sources were found which it does not update; null when there are none.</summary>

@@ -23,7 +23,7 @@ internal static class AuditCommand
 
     public static Command Build()
     {
-        var who = new Option<string?>("--who") { Description = "A person's name, or system, nobody, or 'agent ID'.", HelpName = "NAME" };
+        var who = new Option<string?>("--who") { Description = "A user's name, or system, nobody, or 'agent ID'.", HelpName = "NAME" };
         who.CompletionSources.Add(ServerNames.People);
         var filters = new (string Field, Option<string?> Option)[]
         {

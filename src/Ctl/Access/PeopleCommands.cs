@@ -20,7 +20,7 @@ internal static class PeopleCommands
 
     public static Command Build() =>
         CommandLine.Group(
-            "people", "List people's accounts and roles, or change them. For administrators.", List(), Add(), Change(), Remove());
+            "people", "List users' accounts and roles, or change them. For administrators.", List(), Add(), Change(), Remove());
 
     private static Command List()
     {
@@ -53,7 +53,7 @@ internal static class PeopleCommands
         var (name, roles) = (Name(known: true), Roles());
         var disabled = new Option<bool?>("--disabled")
         {
-            Description = "true: the person can't sign in. false: the person can again.",
+            Description = "true: the user can't sign in. false: the user can again.",
             HelpName = "BOOL",
         };
         var password = new Option<bool>("--new-password")
@@ -63,10 +63,10 @@ internal static class PeopleCommands
         };
         var noFactor = new Option<bool>("--remove-second-factor")
         {
-            Description = "Remove the second factor, for a person who has lost it.",
+            Description = "Remove two-factor authentication, for a user who has lost it.",
             Arity = ArgumentArity.Zero,
         };
-        var command = new Command("change", "Change an account's roles, password or second factor, or disable it.")
+        var command = new Command("change", "Change an account's roles, password or two-factor authentication, or disable it.")
         {
             name, roles, disabled, password, noFactor,
         };
@@ -90,7 +90,7 @@ internal static class PeopleCommands
             if (parsed.GetValue(noFactor))
             {
                 await server.Do(HttpMethod.Delete, $"{PathOf(parsed.GetValue(name)!)}/second-factor", null, cancellation);
-                Console.WriteLine(Safe.Line($"{parsed.GetValue(name)} has no second factor now."));
+                Console.WriteLine(Safe.Line($"{parsed.GetValue(name)} has no two-factor authentication now."));
             }
 
             if (change.Document.Count is 0)
@@ -126,7 +126,7 @@ internal static class PeopleCommands
 
     private static Argument<string> Name(bool known)
     {
-        var name = new Argument<string>("NAME") { Description = "The name with which the person signs in.", HelpName = "NAME" };
+        var name = new Argument<string>("NAME") { Description = "The name with which the user signs in.", HelpName = "NAME" };
         if (known)
         {
             name.CompletionSources.Add(ServerNames.People);

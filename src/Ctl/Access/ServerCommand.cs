@@ -81,7 +81,7 @@ internal static class ServerCommand
                 throw new CtlFailure($"{refused.Message}\nThe port stays open. To close it anyway, add --force.", refused);
             }
 
-            return "The plain port is closed. To open it again: nannyctl server open-plain-port";
+            return "The HTTP port is closed. To open it again: nannyctl server open-plain-port";
         });
         return NamedThings.With(command, force);
     }
@@ -89,7 +89,7 @@ internal static class ServerCommand
     private static Command OpenPlainPort() => NamedThings.Plain(
         "open-plain-port",
         "Let other machines use the server without encryption again.",
-        call => call.Do(HttpMethod.Post, "api/server/plain-port/open", "The plain port is not closed any more."));
+        call => call.Do(HttpMethod.Post, "api/server/plain-port/open", "The HTTP port is not closed any more."));
 
     private sealed record Setting(string Name, string? Value);
 }

@@ -12,7 +12,7 @@ internal static class TokenCommands
 
     private static readonly Option<string?> Person = new("--person")
     {
-        Description = "Another person's tokens, by user name. For administrators.",
+        Description = "Another user's tokens, by user name. For administrators.",
         HelpName = "NAME",
     };
 

@@ -27,14 +27,14 @@ internal static class CampaignCommands
     {
         Cluster.CompletionSources.Clear();
         Cluster.CompletionSources.Add(ServerNames.Clusters);
-        var command = new Command("rolling-update", "Update a cluster host by host, without losing quorum.");
+        var command = new Command("rolling-update", "Update a cluster node by node, without losing quorum.");
         command.Aliases.Add("campaign");
         command.Subcommands.Add(PlanIt());
         command.Subcommands.Add(Start());
         command.Subcommands.Add(Watch());
         command.Subcommands.Add(List());
         command.Subcommands.Add(Change(
-            "pause", "Pause a rolling update at its next check. A host that is being emptied stays in maintenance mode until it goes on."));
+            "pause", "Pause a rolling update at its next check. A node that is being drained stays in maintenance mode until it goes on."));
         command.Subcommands.Add(Change("resume", "Resume a rolling update after a pause or halt, and try again what failed."));
         var end = Change("end", "End a rolling update. Nothing new begins, and guests and maintenance mode are put back.", route: "abort");
         end.Aliases.Add("abort");
@@ -49,7 +49,7 @@ internal static class CampaignCommands
 
     private static Command PlanIt()
     {
-        const string Description = "Show what a rolling update would do: updates, restarts and downtime. Changes nothing. "
+        const string Description = "Show what a rolling update would do: updates, reboots and downtime. Changes nothing. "
             + "Exit code 3: it could not be started.";
         var order = new OrderOptions();
         var at = LaterCommands.At("Name the freezes for a start at this time");
@@ -78,7 +78,7 @@ internal static class CampaignCommands
     private static Command Start()
     {
         const string Description = "Start a rolling update and watch it. In a terminal and without --mode, it shows the plan and asks. "
-            + "Exit code 0: all done, 3: it halted, was ended or skipped a host.";
+            + "Exit code 0: all done, 3: it halted, was ended or skipped a node.";
         var order = new OrderOptions();
         var at = LaterCommands.At("Start later, within 30 days");
         var detach = new Option<bool>("--detach") { Description = "Print the rolling update's id and do not wait." };
@@ -129,7 +129,7 @@ internal static class CampaignCommands
         }
 
         Console.WriteLine(Safe.Line($"The rolling update of {cluster} starts on {TimeWords.Moment(planned.StartAt, zone)}."));
-        Console.WriteLine($"Hosts that would not be done by {TimeWords.Moment(planned.WindowEnd, zone)} are skipped.");
+        Console.WriteLine($"Nodes that would not be done by {TimeWords.Moment(planned.WindowEnd, zone)} are skipped.");
         Console.WriteLine(Safe.Line($"To cancel it: nannyctl rolling-update cancel {cluster}"));
     }
 
@@ -137,7 +137,7 @@ internal static class CampaignCommands
     {
         var id = Id();
         const string Description = "Watch a rolling update until it ends or halts. "
-            + "Exit code 0: all done, 3: it halted, was ended or skipped a host.";
+            + "Exit code 0: all done, 3: it halted, was ended or skipped a node.";
         var command = new Command("watch", Description) { Cluster, id };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
             await new CampaignWatch(server, AnsiConsole.Console, parsed.GetValue(Cluster)!, await Which(server, parsed, id, cancellation)).Run(cancellation)));
@@ -210,8 +210,8 @@ internal static class CampaignCommands
     private static Command Approve()
     {
         const string Description =
-            "Approve the restart of a host that waits for it. After --by-hand: go on, your work on the host is done.";
-        var node = new Argument<string>("HOST") { Description = "The host that may be restarted, or on which your work is done." };
+            "Approve the reboot of a node that waits for it. After --by-hand: go on, your work on the node is done.";
+        var node = new Argument<string>("HOST") { Description = "The node that may be rebooted, or on which your work is done." };
         var id = Id();
         var command = new Command("approve", Description) { Cluster, node, id };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server => Say(await server.Post<CampaignView>(
@@ -245,10 +245,10 @@ internal static class CampaignCommands
 
     private static Command SkipHost()
     {
-        var host = new Argument<string>("HOST") { Description = "The host at which it has halted." };
+        var host = new Argument<string>("HOST") { Description = "The node at which it has halted." };
         var id = Id();
         var command =
-            new Command("skip-host", "Go on without the host that has halted a rolling update, if that is safe.") { Cluster, host, id };
+            new Command("skip-host", "Go on without the node that has halted a rolling update, if that is safe.") { Cluster, host, id };
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var path = $"{Path(parsed)}/{await Which(server, parsed, id, cancellation)}/skip-host";

@@ -11,52 +11,52 @@ internal sealed class OrderOptions : BodyOptions
     public OrderOptions()
     {
         Text("--mode", "apply (default) installs updates, dry-run only checks for them.", "MODE", nameof(CampaignRequest.Mode));
-        List("--node", "A host; repeat for several, in their order. Default: all, in the order that disturbs least.",
+        List("--node", "A node; repeat for several, in their order. Default: all, in the order that disturbs least.",
             "HOST", nameof(CampaignRequest.Nodes));
-        Text("--canary", "A host that goes first and is watched before the next.", "HOST", nameof(CampaignRequest.Canary));
+        Text("--canary", "A node that goes first and is watched before the next.", "HOST", nameof(CampaignRequest.Canary));
         Seconds("--soak-seconds", "How long the canary, or the first node with a new kernel series, is watched; 3600 without it.",
             nameof(CampaignRequest.SoakSeconds));
         Text("--guests", "Guests that are updated before their host: none (default), tagged, all.",
             "WHICH", nameof(CampaignRequest.Guests));
         Text("--guest-tag", "The tag for --guests tagged.", "TAG", nameof(CampaignRequest.GuestTag));
-        Text("--drain", "Running guests outside HA when their host restarts: migrate (default), shutdown, leave.",
+        Text("--drain", "Running guests outside HA when their host reboots: migrate (default), shutdown, leave.",
             "HOW", nameof(CampaignRequest.Drain));
         Text(
             "--ha-pinned",
-            "HA services that can't leave their host: refuse to restart it (default), or stop them and start them afterwards.",
+            "HA services that can't leave their host: refuse to reboot it (default), or stop them and start them afterwards.",
             "WHAT", nameof(CampaignRequest.HaPinned));
-        Flag("--remove-snapshots", "Remove the snapshots of NannyOrleans that keep a guest from moving, just before its move.", true,
+        Flag("--remove-snapshots", "Remove the snapshots of NannyOrleans that keep a guest from migrating, just before its migration.", true,
             nameof(CampaignRequest.RemoveSnapshots));
-        Text("--reboot", "When hosts restart: if-needed (default), always, never.", "WHEN", nameof(CampaignRequest.Reboot));
-        Flag("--restart-ceph", "With --reboot never: restart Ceph's daemons that run old code, one by one.", true,
+        Text("--reboot", "When nodes reboot: if-needed (default), always, never.", "WHEN", nameof(CampaignRequest.Reboot));
+        Flag("--restart-ceph", "With --reboot never: restart Ceph's daemons that run an outdated version, one by one.", true,
             nameof(CampaignRequest.RestartCeph));
         Flag("--remove-old-kernels", "Remove the kernels that apt no longer needs and that are older than the running one.", true,
             nameof(CampaignRequest.RemoveOldKernels));
-        Text("--on-failure", "When a host fails: stop (default), or skip-node.", "WHAT", nameof(CampaignRequest.OnFailure));
-        Text("--without-quorum", "A host without which the rest would lose quorum: stop (default), or patch-only.", "WHAT",
+        Text("--on-failure", "When a node fails: stop (default), or skip-node.", "WHAT", nameof(CampaignRequest.OnFailure));
+        Text("--without-quorum", "A node without which the rest would lose quorum: stop (default), or patch-only.", "WHAT",
             nameof(CampaignRequest.WithoutQuorum));
-        Flag("--approve-reboots", "A person approves each restart.", true, nameof(CampaignRequest.ApproveReboots));
-        Flag("--by-hand", "Empty each host and wait while you upgrade and restart it; then use approve. Installs nothing.", true,
+        Flag("--approve-reboots", "A user approves each reboot.", true, nameof(CampaignRequest.ApproveReboots));
+        Flag("--by-hand", "Drain each node and wait while you upgrade and reboot it; then use approve. Installs nothing.", true,
             nameof(CampaignRequest.ByHand));
-        Flag("--no-ceph-flags", "Do not tell Ceph to keep its data where it is while a host restarts.",
+        Flag("--no-ceph-flags", "Do not tell Ceph to keep its data where it is while a node reboots.",
             false, nameof(CampaignRequest.CephFlags));
-        Flag("--security", "Install only security updates, on hosts and guests.", true, nameof(CampaignRequest.SecurityOnly));
-        Flag("--restart-services", "In the guests that are updated, restart the services that run old code.",
+        Flag("--security", "Install only security updates, on nodes and guests.", true, nameof(CampaignRequest.SecurityOnly));
+        Flag("--restart-services", "In the guests that are updated, restart the services that use outdated libraries.",
             true, nameof(CampaignRequest.RestartServices));
-        Flag("--accept-repository-problems", "Update hosts even if their package repositories have problems.", true,
+        Flag("--accept-repository-problems", "Update nodes even if their package repositories have problems.", true,
             nameof(CampaignRequest.AcceptRepositoryProblems));
         List("--accept", "A warning that stops nothing: a check or flag of Ceph, pool:NAME, boot-partitions or kernel; may be repeated.",
             "NAME", nameof(CampaignRequest.AcceptWarnings));
-        WindowEnd = Time(new("--window-end", "When no further host may begin", MomentRole.Start), nameof(CampaignRequest.WindowEnd));
+        WindowEnd = Time(new("--window-end", "When no further node may begin", MomentRole.Start), nameof(CampaignRequest.WindowEnd));
         List("--exclude", "A package or pattern to skip; may be repeated.", "PACKAGE", nameof(CampaignRequest.Exclusions));
         (string Option, string Description, string Field)[] limits =
         [
             ("--gate-seconds", "How long waiting for conditions may take.", nameof(StepLimitsRequest.GateSeconds)),
             ("--patch-seconds", "How long an update may take.", nameof(StepLimitsRequest.PatchSeconds)),
-            ("--drain-seconds", "How long moving guests may take.", nameof(StepLimitsRequest.DrainSeconds)),
-            ("--reboot-seconds", "How long a restart may take.", nameof(StepLimitsRequest.RebootSeconds)),
+            ("--drain-seconds", "How long migrating guests may take.", nameof(StepLimitsRequest.DrainSeconds)),
+            ("--reboot-seconds", "How long a reboot may take.", nameof(StepLimitsRequest.RebootSeconds)),
             ("--switch-seconds", "How long switching maintenance mode or Ceph's flags may take.", nameof(StepLimitsRequest.SwitchSeconds)),
-            ("--settle-seconds", "How long a host is watched before the next.", nameof(StepLimitsRequest.SettleSeconds)),
+            ("--settle-seconds", "How long a node is watched before the next.", nameof(StepLimitsRequest.SettleSeconds)),
         ];
         foreach (var (option, description, field) in limits)
         {

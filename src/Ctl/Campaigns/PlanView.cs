@@ -38,7 +38,7 @@ internal sealed class PlanView
         var votes = plan.Votes is { Online: { } online } known ? $"{online} of {known.Expected} votes, {known.Quorum} needed" : "not known";
         if (plan is not { Nodes.Count: 1, Votes.Expected: 1 })
         {
-            Add(0, $"{Wording.Count(plan.Nodes.Count, "host")}, one after the other. Quorum: {votes}.");
+            Add(0, $"{Wording.Count(plan.Nodes.Count, "node")}, one after the other. Quorum: {votes}.");
         }
 
         if (plan.Order.Mode is PatchMode.DryRun)
@@ -58,11 +58,11 @@ internal sealed class PlanView
 
         if (plan.Order.ByHand)
         {
-            Add(0, "Nothing is installed or restarted. Each host is emptied, and then it waits for you.");
+            Add(0, "Nothing is installed or rebooted. Each node is drained, and then it waits for you.");
         }
         else if (plan.Order.Guests is GuestsFirst.None)
         {
-            Add(0, "Guests are not updated, only hosts. To update them too, add --guests all.", Color.Yellow);
+            Add(0, "Guests are not updated, only nodes. To update them too, add --guests all.", Color.Yellow);
         }
         else if (plan.Order.Guests is GuestsFirst.Tagged)
         {
@@ -88,12 +88,12 @@ internal sealed class PlanView
     private void AddHost(int place, Answer<NodePlan> answer, bool isByHand)
     {
         var node = answer.Value;
-        Add(0, $"{place}. {node.Node}: {(isByHand ? "emptied for you" : Updates(node))}", isBold: true);
+        Add(0, $"{place}. {node.Node}: {(isByHand ? "drained for you" : Updates(node))}", isBold: true);
         AddGuestUpdates(answer);
         if (node.Forecast is { } forecast)
         {
             var isExpected = forecast.Restart.Outlook is RestartOutlook.Expected;
-            var then = isExpected || forecast.Downtime is null ? string.Empty : "If it restarts: ";
+            var then = isExpected || forecast.Downtime is null ? string.Empty : "If it reboots: ";
             Add(3, $"{forecast.Restart.Text}. {then}{forecast.Downtime}");
             AddDowntimes(forecast.Guests ?? [], node.Guests ?? []);
         }
@@ -165,7 +165,7 @@ internal sealed class PlanView
 
     private void AddOfOlderServer(NodePlan node)
     {
-        Add(3, node.RebootRequired is true ? $"Restart expected ({node.RebootReason ?? "it needs one already"})." : "Restart not known.");
+        Add(3, node.RebootRequired is true ? $"Reboot expected ({node.RebootReason ?? "it needs one already"})." : "Reboot not known.");
         foreach (var move in node.Guests ?? [])
         {
             Add(3, $"{move.Name}: {move.Reason}");
@@ -189,7 +189,7 @@ internal sealed class PlanView
             rows.Add(new Text(" "));
             Add(
                 0,
-                $"If a new kernel does not come up and the host returns with its last one ({string.Join(", ", kernels)}), "
+                $"If a new kernel does not come up and the node returns with its last one ({string.Join(", ", kernels)}), "
                 + "that is pinned for one boot and the rolling update halts.",
                 Color.Grey);
         }

@@ -16,7 +16,7 @@ internal static class ExportCommand
         var command = new Command(
             "export",
             "Write schedules, groups, freezes, protections, guest settings, holds, limits, rules, targets and accepted risks as one YAML "
-            + "file. Stored secrets are left out; commands, probes and templates are not. Example: nannyctl export > nanny.yaml");
+            + "file. Stored secrets are left out; commands, health checks and templates are not. Example: nannyctl export > nanny.yaml");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             var export = await OfNewServer(server.Get<ConfigExport>("api/config?version=2", cancellation));

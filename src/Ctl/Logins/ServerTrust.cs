@@ -15,7 +15,7 @@ internal static class ServerTrust
     /// <summary>The option of <c>login</c> that answers its question.</summary>
     public static Option<string?> Option { get; } = new("--authority")
     {
-        Description = "Trust the server's own certificate authority without a question, if it has this fingerprint.",
+        Description = "Trust the server's own CA without a question, if it has this fingerprint.",
         HelpName = "FINGERPRINT",
     };
 
@@ -51,8 +51,8 @@ internal static class ServerTrust
         if (offered is null || (errors is not SslPolicyErrors.None && !ServerAuthority.IsFrom(shown, offered)))
         {
             throw new CtlFailure(
-                $"The certificate of {server} is from '{shown.Issuer}', and not from the server's own authority. "
-                + "It must be valid, and this machine must trust its authority. Sign in without --authority.");
+                $"The certificate of {server} is from '{shown.Issuer}', and not from the server's own CA. "
+                + "It must be valid, and this machine must trust its CA. Sign in without --authority.");
         }
 
         var fingerprint = ServerAuthority.Fingerprint(offered);
@@ -62,7 +62,7 @@ internal static class ServerTrust
         }
         else if (expected != fingerprint)
         {
-            throw new CtlFailure($"The authority of {server} has the fingerprint {fingerprint}, not {expected}. Nothing was saved.");
+            throw new CtlFailure($"The CA of {server} has the fingerprint {fingerprint}, not {expected}. Nothing was saved.");
         }
 
         await Credentials.OfThisPerson.Trust(server, offered.ExportCertificatePem(), cancellation);
@@ -91,7 +91,7 @@ internal static class ServerTrust
     private static void Ask(Uri server, string fingerprint, X509Certificate2? known)
     {
         var change = known is null ? null : $"WARNING: It had another one before: {ServerAuthority.Fingerprint(known)}\n";
-        var facts = $"{server} has its own certificate authority, with this fingerprint:\n{fingerprint}\n{change}"
+        var facts = $"{server} has a self-signed CA, with this fingerprint:\n{fingerprint}\n{change}"
             + "Compare it with what this prints on the server: nanny-api authority --fingerprint";
         if (!Consent.CanAsk)
         {
@@ -150,8 +150,8 @@ internal static class ServerTrust
             CertificateFault.OtherName =>
                 $"The server's certificate is not for {server.Host}. Use another name, or add it to NANNY_Tls__Names on the server.",
             CertificateFault.WrongTime => $"The certificate of {server} is not valid now. Check the clocks here and on the server.",
-            _ when known is null => $"This machine does not trust the certificate of {server}. To check its authority, run: {login}",
-            _ => $"The certificate of {server} is not from the authority that you have accepted. Another machine may answer in its place. "
+            _ when known is null => $"This machine does not trust the certificate of {server}. To check its CA, run: {login}",
+            _ => $"The certificate of {server} is not from the CA that you have accepted. Another machine may answer in its place. "
                 + $"If the server was reinstalled, run: {login}",
         });
     }

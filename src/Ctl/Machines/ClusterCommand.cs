@@ -24,7 +24,7 @@ internal static class ClusterCommand
 
     public static Command Build() => NamedThings.With(
         NamedThings.Plain("clusters", "List clusters, with their quorum and how many machines need updates.", call =>
-            call.List("api/clusters", Columns, "No cluster is connected yet. Run nannyagent register on a host.")),
+            call.List("api/clusters", Columns, "No cluster is connected yet. Run nannyagent register on a node.")),
         Listing.Option);
 
     /// <summary>Says which hosts run which release of Proxmox VE; null for a cluster with one release.</summary>

@@ -62,7 +62,7 @@ internal static class MachineCommands
         var setback = machine.Value.InstallFailure?.Code switch
         {
             null => null,
-            JobCode.RolledBack => "update undone",
+            JobCode.RolledBack => "update rolled back",
             JobCode.Reverted => "update reverted",
             JobCode.RollbackFailed => "rollback failed",
             _ => "last installation failed",

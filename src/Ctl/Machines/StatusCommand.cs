@@ -127,10 +127,10 @@ internal static class StatusCommand
         Some("Release has ended: ", status.ReleaseEnded);
         Some("Release ends soon: ", status.ReleaseEnds);
         Some("Fixes can't arrive: ", status.NoFixes);
-        Some("Images or applications need work: ", status.ApplicationsOld);
+        Some("Images or applications need attention: ", status.ApplicationsOld);
         Some("Images or applications not checked: ", status.ApplicationsUnknown);
         Some("Restart needed: ", status.RestartNeeded);
-        Some("Old code still runs: ", status.OldCode);
+        Some("Outdated libraries are still in use: ", status.OldCode);
         Some("Unsupported VMs: ", status.WithoutAgent is 0 ? [] : [$"{status.WithoutAgent}"]);
         Some("Ignored machines: ", status.Ignored is 0 ? [] : [$"{status.Ignored}"]);
         Some("Containers from images, not updated: ", status.Images is 0 ? [] : [$"{status.Images}"]);

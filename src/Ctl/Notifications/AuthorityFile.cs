@@ -12,7 +12,7 @@ internal static class AuthorityFile
 
     public static Option<string?> Option { get; } = new("--ca-file")
     {
-        Description = "Trust only certificates from the authority in this file (PEM or DER).",
+        Description = "Trust only certificates from the CA in this file (PEM or DER).",
         HelpName = "FILE",
     };
 
@@ -40,7 +40,7 @@ internal static class AuthorityFile
         }
         catch (CryptographicException)
         {
-            throw Wrong("this file has no certificate. Give the authority's .crt, .cer or .pem file.");
+            throw Wrong("this file has no certificate. Give the CA's .crt, .cer or .pem file.");
         }
     }
 
@@ -51,7 +51,7 @@ internal static class AuthorityFile
             using var stream = File.OpenRead(path);
             var bytes = new byte[MostBytes];
             var length = stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-            return length < MostBytes ? bytes[..length] : throw Wrong("this file is too large. Give only the authority of this target.");
+            return length < MostBytes ? bytes[..length] : throw Wrong("this file is too large. Give only the CA of this target.");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {

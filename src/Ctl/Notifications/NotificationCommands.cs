@@ -15,7 +15,7 @@ internal static class NotificationCommands
 
     public static Command Build()
     {
-        var command = NamedThings.Plain("notification", "Send alerts by mail, ntfy or chat. For administrators.", async call =>
+        var command = NamedThings.Plain("notification", "Send alerts by email, ntfy or chat. For administrators.", async call =>
         {
             await TargetCommands.List(call);
             return await ListRules(call);

@@ -14,7 +14,7 @@ internal static class TargetCommands
 {
     private const string Kinds = """
         Create a target, or change the given fields. Each kind needs:
-        mail: --to, --smtp-server; for a sign-in also --user and a secret
+        email: --to, --smtp-server; for a sign-in also --user and a secret
         proxmox: nothing; with several clusters --to CLUSTER
         ntfy, slack, discord, teams, webhook: an address
         gotify: an address and a secret
@@ -45,7 +45,7 @@ internal static class TargetCommands
         var delete = Targets.Delete();
         delete.Aliases.Add("remove");
         return CommandLine.Group(
-            "target", "Targets: where messages go, such as mail, ntfy or a chat.",
+            "target", "Targets: where messages go, such as email, ntfy or a chat.",
             NamedThings.With(list, Listing.Option), Set(), test, delete);
     }
 
@@ -74,19 +74,19 @@ internal static class TargetCommands
         var fields = new BodyOptions();
         fields.Text("--kind", "The kind of target, from the list above.", "KIND", nameof(NotificationTarget.Kind)).CompletionSources.Add(
             "mail", "proxmox", "ntfy", "gotify", "slack", "discord", "teams", "matrix", "telegram", "webhook", "sendmail");
-        fields.Text("--to", "Mail addresses with commas, a room, a chat or a cluster.", "TO", nameof(NotificationTarget.To));
+        fields.Text("--to", "Email addresses with commas, a room, a chat or a cluster.", "TO", nameof(NotificationTarget.To));
         fields.Text("--smtp-server", "The mail server, as HOST or HOST:PORT.", "SERVER", nameof(NotificationTarget.Server));
-        fields.Text("--security", "For mail: starttls, tls or none. Default: by the port.",
+        fields.Text("--security", "For email: starttls, tls or none. Default: by the port.",
             "SECURITY", nameof(NotificationTarget.Security));
-        fields.Text("--user", "The user at the mail or ntfy server.", "USER", nameof(NotificationTarget.User));
-        fields.Text("--from", "The sender of mails.", "ADDRESS", nameof(NotificationTarget.From));
+        fields.Text("--user", "The user at the email or ntfy server.", "USER", nameof(NotificationTarget.User));
+        fields.Text("--from", "The sender of emails.", "ADDRESS", nameof(NotificationTarget.From));
         fields.Text("--template", """A webhook's own JSON, such as '{"key": "{{secret}}", "text": "{{title}}"}'.""",
             "JSON", nameof(NotificationTarget.Template));
         fields.Text("--dashboard", "The address of this server, for links in messages.", "URL", nameof(NotificationTarget.Dashboard));
         (Option Option, string Field)[] kept =
         [
             Kept("--topic", "For Telegram: the number of a forum's topic.", "NUMBER", nameof(NotificationTarget.Topic)),
-            Kept("--helo", "For mail: the name in the greeting. Default: the server's full name.", "NAME", nameof(NotificationTarget.Helo)),
+            Kept("--helo", "For email: the name in the greeting. Default: the server's full name.", "NAME", nameof(NotificationTarget.Helo)),
             Kept("--fingerprint", "Trust only the certificate with this SHA-256 hash.", "HEX", nameof(NotificationTarget.Fingerprint)),
             (AuthorityFile.Option, nameof(NotificationTarget.CaCertificate)),
         ];

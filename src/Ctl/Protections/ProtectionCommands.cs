@@ -40,20 +40,20 @@ internal static class ProtectionCommands
         fields.Text("--storage", "The storage for backups.", "STORAGE", nameof(Protection.Storage));
         fields.Number("--backup-hours", "Use an existing verified backup if it is at most this old.", "N", nameof(Protection.BackupHours));
         fields.Number("--keep-backups", "How many of the backups before updates stay.", "N", nameof(Protection.KeepBackups));
-        fields.Seconds("--settle", "The time between an update and its probes.", nameof(Protection.SettleSeconds));
-        fields.Number("--tries", "How often failing probes are tried.", "N", nameof(Protection.Tries));
-        fields.Seconds("--look-again", "The time until restarted services are probed once more; 0 for never.",
+        fields.Seconds("--settle", "The time between an update and its health checks.", nameof(Protection.SettleSeconds));
+        fields.Number("--tries", "How often failing health checks are tried.", "N", nameof(Protection.Tries));
+        fields.Seconds("--look-again", "The time until restarted services are checked once more; 0 for never.",
             nameof(Protection.LookAgainSeconds));
-        fields.List("--ignore", "A probe that never counts, such as 'tcp port 8080'; may be repeated.", "PROBE", nameof(Protection.Ignore));
-        fields.List("--never-restart", "A service that is not restarted when it runs old code; may be repeated.",
+        fields.List("--ignore", "A health check that never counts, such as 'tcp port 8080'; may be repeated.", "PROBE", nameof(Protection.Ignore));
+        fields.List("--never-restart", "A service that is not restarted when it uses outdated libraries; may be repeated.",
             "NAME", nameof(Protection.NeverRestart));
         var probes = new Option<string[]>("--probe")
         {
-            Description = "A port, 'URL [TEXT]', or 'run COMMAND'; may be repeated. It replaces the probes that were set.",
+            Description = "A port, 'URL [TEXT]', or 'run COMMAND'; may be repeated. It replaces the health checks that were set.",
             HelpName = "PROBE",
         };
         return CommandLine.Group(
-            "protection", "Snapshots, backups and probes around updates. NAME is default, group:GROUP or a guest.",
+            "protection", "Snapshots, backups and health checks around updates. NAME is default, group:GROUP or a guest.",
             scopes.List(call => scopes.Write(call, Columns)),
             scopes.Set(fields, Save, probes),
             scopes.Delete());

@@ -38,7 +38,7 @@ internal static class RollbackCommand
         guest.CompletionSources.Add(ServerNames.Machines);
         var to = new Option<string?>("--to")
         {
-            Description = "A snapshot or backup from --list. Default: the newest snapshot; of a guest that is worse, the last good one.",
+            Description = "A snapshot or backup from --list. Default: the newest snapshot; of a guest that is unhealthy, the last good one.",
             HelpName = "NAME",
         };
         var list = new Option<bool>("--list") { Description = "Only list its snapshots and backups.", Arity = ArgumentArity.Zero };
@@ -75,7 +75,7 @@ internal static class RollbackCommand
 
         // An older server proposes none, and lists the newest first.
         return Array.Find(snapshots, point => (bool?)point[view => view.Default] is not false)
-            ?? throw new CtlFailure($"{guest} is worse, and has no snapshot from just before that. Choose one from --list with --to.");
+            ?? throw new CtlFailure($"{guest} is unhealthy, and has no snapshot from just before that. Choose one from --list with --to.");
     }
 
     /// <summary>What a person reads before the question: a sentence or a package a line.</summary>
@@ -172,7 +172,7 @@ internal static class RollbackCommand
         var evidence = ended.View.Evidence;
         if (evidence?.StillFailing is [var first, ..])
         {
-            throw new CtlFailure($"{name} is rolled back, and still fails a probe: {first.Name}: {first.Problem}");
+            throw new CtlFailure($"{name} is rolled back, and still fails a health check: {first.Name}: {first.Problem}");
         }
 
         if (evidence?.RestoredAs is { } number)
@@ -182,7 +182,7 @@ internal static class RollbackCommand
 
         if (await WatchCommands.StillFailing(call, name) is { } failing)
         {
-            throw new CtlFailure($"{name} is rolled back, and is still marked as worse: {failing}.");
+            throw new CtlFailure($"{name} is rolled back, and is still marked as unhealthy: {failing}.");
         }
 
         return $"{name} is rolled back.";

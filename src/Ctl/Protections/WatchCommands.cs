@@ -14,15 +14,15 @@ internal static class WatchCommands
     public static Command Probe()
     {
         var machine = Machine();
-        var command = NamedThings.Plain("probe", "Run the probes again on a machine that failed them after an update.", async call =>
+        var command = NamedThings.Plain("probe", "Run the health checks again on a machine that failed them after an update.", async call =>
         {
             var name = call.Parsed.GetRequiredValue(machine);
             if (await Failing(call, name) is { } failing)
             {
-                throw new CtlFailure($"{name} is still marked as worse. {failing}.");
+                throw new CtlFailure($"{name} is still marked as unhealthy. {failing}.");
             }
 
-            return $"{name} passes its probes again.";
+            return $"{name} passes its health checks again.";
         });
         command.Arguments.Add(machine);
         return NamedThings.With(command, Listing.Option);
@@ -31,7 +31,7 @@ internal static class WatchCommands
     public static Command Accept()
     {
         var machine = Machine();
-        var command = NamedThings.Plain("accept", "Accept a machine as it is: it fails probes, or its update has failed.", async call =>
+        var command = NamedThings.Plain("accept", "Accept a machine as it is: it fails health checks, or its update has failed.", async call =>
         {
             var name = call.Parsed.GetRequiredValue(machine);
             var question = "Its alert ends, and schedules update it again. Its snapshot is deleted when it expires, which may be now. "

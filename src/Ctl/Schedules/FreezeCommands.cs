@@ -78,7 +78,7 @@ internal static class FreezeCommands
             return $"{name} is saved.{understood} Next frozen: {string.Join("; ", periods)}.";
         }, from, until, file);
         return CommandLine.Group(
-            "freeze", "Freezes: times in which schedules install and restart nothing.",
+            "freeze", "Freezes: times in which schedules install and reboot nothing.",
             freezes.List(call => freezes.Write(call, Columns)),
             fields.AddTo(set), freezes.Delete());
     }

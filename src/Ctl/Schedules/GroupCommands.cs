@@ -35,7 +35,7 @@ internal static class GroupCommands
         fields.List("--after", "A group that goes first; may be repeated.", "GROUP", nameof(GroupSpec.After));
         fields.Number("--stop-after-failures", "The failures that stop this group and those after it.",
             "N", nameof(GroupSpec.StopAfterFailures));
-        fields.Flag("--restart-services", "Each update of a member restarts the services that run old code.",
+        fields.Flag("--restart-services", "Each update of a member restarts the services that use outdated libraries.",
             true, nameof(GroupSpec.RestartServices));
         var list = groups.List(call => groups.Write(call, Columns));
         var set = groups.Set(fields, async (call, name, path, spec, _) =>

@@ -117,11 +117,11 @@ internal static class ScheduleCommands
             true, nameof(ScheduleSpec.Options), NightlyRuns.Option);
         fields.Flag("--exploited", "Only fixes of vulnerabilities that are known to be exploited.",
             true, nameof(ScheduleSpec.Options), nameof(Domain.Operations.PatchOptions.ExploitedOnly));
-        fields.Flag("--restart-services", "Restart the services that run old code; not on hosts.",
+        fields.Flag("--restart-services", "Restart the services that use outdated libraries; not on nodes.",
             true, nameof(ScheduleSpec.Options), nameof(PatchRequest.RestartServices));
-        fields.Flag("--keep-if-worse", "Do not roll back a guest that is worse afterwards: you will repair it.",
+        fields.Flag("--keep-if-worse", "Do not roll back a guest that is unhealthy afterwards: you will repair it.",
             "never", [nameof(ScheduleSpec.Options), nameof(PatchRequest.Protection), nameof(Protection.Rollback)]);
-        fields.Flag("--old-code", "With the action reboot: also machines with old code, and each only if all in it comes back by itself.",
+        fields.Flag("--old-code", "With the action reboot: also machines with outdated libraries, and each only if all in it comes back by itself.",
             true, nameof(ScheduleSpec.Options), OldCodeRestarts.Option);
         fields.Flag("--reboot-server", "With --old-code: also reboot the guest that the server runs in, after all others.",
             true, nameof(ScheduleSpec.Options), OldCodeRestarts.ServerOption);
@@ -175,7 +175,7 @@ internal static class ScheduleCommands
     {
         var fields = new BodyOptions();
         fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", nameof(PresetRequest.TimeZone));
-        fields.Flag("--restart-guests", "After Sunday's updates, restart the guests that still run old code.",
+        fields.Flag("--restart-guests", "After Sunday's updates, reboot the guests that still use outdated libraries.",
             true, nameof(PresetRequest.RestartGuests));
         fields.Flag("--reboot-server", "With --restart-guests: also reboot the guest that the server runs in, after all others.",
             true, nameof(PresetRequest.RebootServer));
@@ -183,13 +183,13 @@ internal static class ScheduleCommands
             true, nameof(PresetRequest.NightlySecurity));
         fields.Flag("--protect", "Turn protection on: a snapshot, or else a backup, before each update of a guest.",
             true, nameof(PresetRequest.Protect));
-        fields.Flag("--remove-old-kernels", "Have the schedule for hosts remove the kernels that apt no longer needs.",
+        fields.Flag("--remove-old-kernels", "Have the schedule for nodes remove the kernels that apt no longer needs.",
             true, nameof(PresetRequest.RemoveOldKernels));
-        const string Homelab = "guests on Sunday at 3; hosts on the first Saturday, with approval.";
+        const string Homelab = "guests on Sunday at 3; nodes on the first Saturday, with approval.";
         return fields.AddTo(NamedThings.Plain("preset", $"Set up a homelab: {Homelab}", async call =>
         {
             var request = new Body<PresetRequest>(fields.Read(call.Parsed));
-            var restarts = (bool?)request[preset => preset.RestartGuests] is true ? " Guests with old code restart from 4 on." : null;
+            var restarts = (bool?)request[preset => preset.RestartGuests] is true ? " Guests with outdated libraries reboot from 4 on." : null;
             var nightly = (bool?)request[preset => preset.NightlySecurity] is true ? " Security updates every night at 1." : null;
             var before = await call.List<ScheduleView>(Schedules.Path);
             string[] names = restarts is null ? ["guests", "hosts"] : ["guests", "hosts", "restarts"];

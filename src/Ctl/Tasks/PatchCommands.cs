@@ -236,7 +236,7 @@ internal static class PatchCommands
 
         if (due.Any(check => check.Patch.RestartServices))
         {
-            work += " and restart the services that run old code";
+            work += " and restart the services that use outdated libraries";
         }
 
         return $"{work} on {Wording.Count(due.DistinctBy(check => check.View.AgentId).Count(), "machine")}?";

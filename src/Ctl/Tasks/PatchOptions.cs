@@ -43,7 +43,7 @@ internal sealed class PatchOptions
 
     private readonly Option<bool> restartServices = new("--restart-services")
     {
-        Description = "Then restart the services that run old code, also where there is nothing to install. Not on hosts.",
+        Description = "Then restart the services that use outdated libraries, also where there is nothing to install. Not on hosts.",
         Arity = ArgumentArity.Zero,
     };
 

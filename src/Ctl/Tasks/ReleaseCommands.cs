@@ -95,7 +95,7 @@ internal static class ReleaseCommands
         };
         var keep = new Option<bool>("--keep-if-worse")
         {
-            Description = "Do not roll back a container that is worse afterwards: you will repair it. The snapshot is still made.",
+            Description = "Do not roll back a container that is unhealthy afterwards: you will repair it. The snapshot is still made.",
             Arity = ArgumentArity.Zero,
         };
         var again = new Option<bool>("--again")
@@ -205,10 +205,10 @@ internal static class ReleaseCommands
         }
 
         var ifWorse = isKept
-            ? "it is not rolled back. It is marked as worse until you repair it or accept its state"
+            ? "it is not rolled back. It is marked as unhealthy until you repair it or accept its state"
             : "it is rolled back as its protection says";
         screen.Say("A snapshot or backup is made first, and kept for at least 14 days. Services are interrupted during the upgrade. "
-            + $"Then the container is stopped and started. If it is worse afterwards, {ifWorse}.");
+            + $"Then the container is stopped and started. If it is unhealthy afterwards, {ifWorse}.");
     }
 
     private static async Task<string> LastRehearsal(Invocation call, TaskSeen plan)

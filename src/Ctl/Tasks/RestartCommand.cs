@@ -28,12 +28,12 @@ internal static class RestartCommand
         var reason = new Option<string?>("--reason") { Description = "Why, for the audit log.", HelpName = "TEXT" };
         var force = new Option<bool>("--force")
         {
-            Description = "Restart even if quorum is lost or a Backup Server is busy. For supervisors and administrators.",
+            Description = "Reboot even if quorum is lost or a Backup Server is busy. For supervisors and administrators.",
             Arity = ArgumentArity.Zero,
         };
         var services = new Option<bool>("--services")
         {
-            Description = "Restart only the services that run old code. Not on hosts.",
+            Description = "Restart only the services that use outdated libraries. Not on hosts.",
             Arity = ArgumentArity.Zero,
         };
         var wait = new Option<bool>("--wait")
@@ -43,7 +43,7 @@ internal static class RestartCommand
         };
         var command = machines.AddTo(
             new("restart",
-                "Restart machines. A host is restarted only if its cluster keeps quorum. Exit code 3: not all are back.")
+                "Reboot machines. A node is rebooted only if its cluster keeps quorum. Exit code 3: not all are back.")
         {
             reason, force, services, wait, Consent.Yes, Listing.Option,
         });
@@ -57,9 +57,9 @@ internal static class RestartCommand
 
             Consent.MustBePossible(parsed);
             var chosen = await machines.Read(parsed, server, cancellation);
-            var what = parsed.GetValue(services) ? "the services that run old code on " : string.Empty;
+            var what = parsed.GetValue(services) ? "the services that use outdated libraries on " : string.Empty;
             var named = string.Join(", ", chosen.Select(machine => $"{machine.Name} ({machine.Kind})"));
-            if (!Consent.IsGiven(parsed, $"Restart {what}{named}?"))
+            if (!Consent.IsGiven(parsed, $"Reboot {what}{named}?"))
             {
                 return ExitCodes.Failed;
             }
@@ -98,7 +98,7 @@ internal static class RestartCommand
             return started;
         }
 
-        var doing = $"Restarting {string.Join(", ", chosen.Select(machine => machine.Name))}";
+        var doing = $"Rebooting {string.Join(", ", chosen.Select(machine => machine.Name))}";
         return await TaskWait.OnStandardError().ForAll(doing, () => TaskSeen.Read(server, "reboots", started, cancellation), cancellation);
     }
 

@@ -28,7 +28,7 @@ internal static class TaskNotes
 
         if (Sentences.All(task.Patch.ServicesToRestart) is { } left)
         {
-            yield return $"These services still run old code: {left}. {CureOfOldCode(task)}";
+            yield return $"These services still use outdated libraries: {left}. {CureOfOldCode(task)}";
         }
 
         if (Sentences.All(task.Patch.SecurityLeftOpen) is { } open && task.Why is not "security-left-open")
@@ -89,20 +89,20 @@ internal static class TaskNotes
             return null;
         }
 
-        return $"A second round of probes follows the update of {Sentences.Some(names)}. "
-            + "A machine that fails it is marked as worse. To see that later: nannyctl status";
+        return $"A second health check follows the update of {Sentences.Some(names)}. "
+            + "A machine that fails it is marked as unhealthy. To see that later: nannyctl status";
     }
 
     private static string CureOfOldCode(TaskSeen task)
     {
         if (task.Patch.OnHost)
         {
-            return "Restart the host, or run a rolling update.";
+            return "Reboot the node, or run a rolling update.";
         }
 
         if (task.Patch.ServicesRestarted is not null)
         {
-            return "Restart the machine when you can.";
+            return "Reboot the machine when you can.";
         }
 
         return $"Restart them: nannyctl restart --services {task.Name}";

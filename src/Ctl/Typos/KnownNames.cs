@@ -67,7 +67,7 @@ internal static partial class KnownNames
         var names = people?.Select(person => person.Value.UserName).ToArray();
         if (names is not null && !names.Contains(name))
         {
-            Sentences.Warn(Sentences.Join($"There is no person '{name}'.", Nearest.Question(name, names)));
+            Sentences.Warn(Sentences.Join($"There is no user '{name}'.", Nearest.Question(name, names)));
         }
     }
 

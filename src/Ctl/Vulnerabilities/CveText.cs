@@ -76,7 +76,7 @@ internal static class CveText
             FindingState.Fixable => "A fix can be installed",
             FindingState.Held => "The fix is held",
             FindingState.LeftOver => "Left over from an earlier release",
-            FindingState.OldCode => "The fix is installed, but old code runs",
+            FindingState.OldCode => "The fix is installed, but outdated libraries are in use",
             FindingState.NoFix when answer.Holes.All(hole => hole.PaidFix is not null) => "A fix needs Ubuntu Pro",
             FindingState.NoFix => "There is no fix yet",
             FindingState.NotCovered => "Not covered",
@@ -132,7 +132,7 @@ internal static class CveText
             yield return $"    {commands.Restart(answer.Machines)}{(servicesOnly ? " --services" : string.Empty)}";
             if (hasHost)
             {
-                yield return "  For the hosts of a cluster, a rolling update can move their guests first: nannyctl rolling-update --help";
+                yield return "  For the nodes of a cluster, a rolling update can move their guests first: nannyctl rolling-update --help";
             }
         }
 

@@ -203,6 +203,10 @@ public abstract record AgentRow
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int HeldUpdates { get; init; }
 
+    /// <summary>The sources of its newer images and applications; absent without any, or if one needs commands that it does not allow.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? OtherUpdateSources { get; init; }
+
     /// <summary>When its newer images and applications have all reached the minimum age; absent without one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? OtherUpdatesDueAt { get; init; }
@@ -316,6 +320,7 @@ public abstract record AgentRow
             WatchOnly = node.WatchesOnly,
             UpdatePolicy = UpdatePolicies.Stricter(row.UpdatePolicy, node.Policy),
             HeldUpdates = node.Patches?.Held ?? 0,
+            OtherUpdateSources = node.Updates.ListInstallableSources(node.Access?.AllowsCommands is true),
             OtherUpdatesDueAt = MinimumAge.FindLastDue(node.Updates, node.Access?.MinimumAgeDays),
             Tags = node.Tags,
             Notes = node.Notes,

@@ -88,7 +88,8 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
     /// <summary>True when a machine may be down, so that its notification does not wait for a report.</summary>
     [JsonIgnore]
     public bool IsOutage => Code is JobCode.ProbeFailed or JobCode.WorseAfterRun or JobCode.WorseAfterRestart or "rollback-failed"
-        or "revert-failed" or "service-failed" or "unhealthy" or "command-after-failed" || (Kind is "task-failed" && Code is "timeout");
+        or "revert-failed" or "service-failed" or "unhealthy" or "command-after-failed"
+        || (Kind is "task-failed" && Code is JobCode.Timeout or JobCode.CommandFailed or "interrupted");
 
     /// <summary>What to do about it.</summary>
     public string Cure => this switch

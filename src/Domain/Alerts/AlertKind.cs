@@ -32,33 +32,33 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
             Begins = "at once when a cluster has lost quorum. When its quorum is not known: after five minutes, or an hour during a "
                 + "rolling update.",
         },
-        ["last-vote"] = new("One vote from losing quorum", "Restart no host until the missing vote is back.")
+        ["last-vote"] = new("One vote from losing quorum", "Reboot no host until the missing vote is back.")
         {
             Begins = "when a cluster would lose quorum with one vote less: after five minutes, or an hour during a rolling update.",
         },
         ["node-offline"] = new(
             "Hosts or agents do not report", "Check that the machine runs. Then run there: systemctl status nannyagent.")
         {
-            Begins = "when a host or a machine's agent is silent: after five minutes, or an hour during a rolling update.",
+            Begins = "when a node or a machine's agent is silent: after five minutes, or an hour during a rolling update.",
         },
         ["node-problem"] = new("Hosts can't read their state", "Choose Diagnose on the host's page.")
         {
             Begins = "when an agent reports that it can't read something: after five minutes, or an hour during a rolling update.",
         },
         ["not-a-member"] = new(
-            "Hosts have the id of a cluster that they are not in",
+            "Nodes have the id of a cluster that they are not in",
             "Reinstall that host, or give it a CA of its own (manual: Back up, upgrade, watch, remove). "
             + "Register it again, and let it replace its old entry.")
         {
-            Begins = "when a host has left its cluster without a reinstall, or was cloned: after five minutes, or an hour during a "
+            Begins = "when a node has left its cluster without a reinstall, or was cloned: after five minutes, or an hour during a "
                 + "rolling update.",
         },
         ["number-disputed"] = new(
             "Guests on several hosts have the same number",
-            "Give one guest another number, or give the host that is not in the cluster a CA of its own "
+            "Give one guest another number, or give the node that is not in the cluster a CA of its own "
             + "(manual: Back up, upgrade, watch, remove). If that host is gone, forget it.")
         {
-            Begins = "at once when two hosts with the same cluster id each have a guest with the same number.",
+            Begins = "at once when two nodes with the same cluster id each have a guest with the same number.",
         },
         ["load"] = new("High load", "The machine's page shows its guests' share. Move or limit the busiest.")
         {
@@ -75,7 +75,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         ["storage-unknown"] = new("Storages do not answer", "Run pvesm status on the host.")
         {
-            Begins = "when a storage of a running host does not answer: after five minutes, or an hour during a rolling update.",
+            Begins = "when a storage of a running node does not answer: after five minutes, or an hour during a rolling update.",
         },
         ["storage-health"] = new("Storages are damaged", "Run zpool status on the host.")
         {
@@ -127,7 +127,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         ["ha-disarmed"] = new("HA is disarmed", "Arm it again when the maintenance is over.")
         {
-            Begins = "when HA would start no guest of a failed host elsewhere: after five minutes, or an hour during a rolling update.",
+            Begins = "when HA would start no guest of a failed node elsewhere: after five minutes, or an hour during a rolling update.",
         },
         ["ha-manager"] = new("HA has no manager", "Run ha-manager status and systemctl status pve-ha-crm.")
         {
@@ -153,19 +153,19 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         [MemberChange.Kind] = new(
             "Guests have joined or left a group with guest settings",
-            "If that is not wanted, look at the guest's tags, pool and name in Proxmox VE. A guest's own settings go before a group's.",
+            "If that is not wanted, check the guest's tags, pool and name in Proxmox VE. A guest's own settings go before a group's.",
             IsEvent: true)
         {
             Begins = "when the members of such a group have changed.",
         },
         [PatchFailed] = new("Updates failed", "Read the output of the update.")
         {
-            Begins = "when an update of packages, images or applications has failed, was undone, or has left its machine worse.",
-            Ends = "when what failed is installed, or you accept the machine. An undone update stays open while its packages are held.",
+            Begins = "when an update of packages, images or applications has failed, was rolled back, or has left its machine unhealthy.",
+            Ends = "when what failed is installed, or you accept the machine. An update that was rolled back stays open while its packages are held.",
         },
         ["task-failed"] = new("Tasks failed", "Read the output of the task.", IsEvent: true)
         {
-            Begins = "when a task has failed that is no update, such as a restart.",
+            Begins = "when a task has failed that is no update, such as a reboot.",
         },
         [DownloadAlerts.Kind] = new(
             "Downloads before a window failed",
@@ -181,8 +181,8 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         ["approval"] = new("Waiting for approval", "Approve it on its page.")
         {
-            Begins = "when a host's restart or a schedule's plan waits for approval, or an emptied host waits for you. It is an error "
-                + "while that host must not be restarted.",
+            Begins = "when a host's reboot or a schedule's plan waits for approval, or a drained host waits for you. It is an error "
+                + "while that host must not be rebooted.",
         },
         ["schedule-missed"] = new("Schedules did not run", "Fix the cause. If it can't wait, run the schedule now.", IsEvent: true)
         {
@@ -243,8 +243,8 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         [VerdictAlerts.RestartNeeded] = new(
             "Updates need a restart to take effect", "Restart the services or the machine. The page of each machine says which.")
         {
-            Begins = "after six hours with old code. It waits while a schedule is going to restart the machine. A machine that only you "
-                + "can restart has an alert of its own, which says why.",
+            Begins = "after six hours with outdated libraries. It waits while a schedule is going to reboot the machine. A machine that only you "
+                + "can reboot has an alert of its own, which says why.",
         },
         [VerdictAlerts.ReleaseEnds] = new(
             "Releases end soon",

@@ -98,7 +98,7 @@ public sealed partial class FleetAlerts
     // It stays as it is until the old code is gone, whatever later runs find.
     private Alert? ForPerson(RosterMachine machine, ScheduledCures cures, IReadOnlyList<Alert> open)
     {
-        var text = $"old code still runs on {machine.Name}, and no schedule can restart it.";
+        var text = $"outdated libraries are still in use on {machine.Name}, and no schedule can restart it.";
         var alert = Of(VerdictAlerts.RestartNeeded, AlertLevel.Warning, LeftToPerson + machine.Id, text);
         if (cures.LeftToPerson(machine) is not { } what)
         {

@@ -262,12 +262,12 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         }
         else if (HandOver.NodeOf(campaign) is { Approved: false } held)
         {
-            var text = $"{held.Node} is emptied and waits for you. Upgrade and restart it, then let the rolling update go on";
+            var text = $"{held.Node} is drained and waits for you. Upgrade and reboot it, then let the rolling update go on";
             alert = Of("approval", AlertLevel.Warning, $"{campaign.Id}/{held.Node}", text);
         }
         else if (node is { Step: NodeStep.Approval, Approved: false })
         {
-            alert = Of("approval", AlertLevel.Warning, $"{campaign.Id}/{node.Node}", $"the restart of {node.Node} waits for approval");
+            alert = Of("approval", AlertLevel.Warning, $"{campaign.Id}/{node.Node}", $"the reboot of {node.Node} waits for approval");
         }
         else
         {

@@ -130,7 +130,8 @@ public static class ServerAlerts
             return OfRun("schedule-missed", AlertLevel.Warning, $"did not run: {run.Text}");
         }
 
-        if (run is { Reason: null, Total: 0, Unaffected: > 0 })
+        // A nightly run leaves out the guests that can't tell security updates from others, which may be all of them.
+        if (run is { Reason: null, Total: 0 } && (run.Unaffected > 0 || schedule.IsNightly))
         {
             return null;
         }

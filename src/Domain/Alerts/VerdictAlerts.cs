@@ -41,7 +41,7 @@ public static class VerdictAlerts
 
     /// <summary>The finding of some machines on which old code runs.</summary>
     public static VerdictFinding OfOldCode(IEnumerable<RosterMachine> machines) =>
-        new(RestartNeeded, AlertLevel.Warning, "old code still runs", OldCodeMinutes, machines);
+        new(RestartNeeded, AlertLevel.Warning, "outdated libraries are still in use", OldCodeMinutes, machines);
 
     /// <summary>A finding for each release that ends soon or has ended.</summary>
     public static IEnumerable<VerdictFinding> OfReleases(IEnumerable<RosterMachine> machines)

@@ -125,6 +125,11 @@ public static class BatchMachine
             return target.Refusal;
         }
 
+        if (order.Origin is OperationOrigin.Schedule && found.RefuseByPolicy(WorkKind.Restart, order.Origin) is { } byPolicy)
+        {
+            return byPolicy;
+        }
+
         var entry = target.Value.Reboot(id, reason is "" ? null : reason, order.TimeoutSeconds, order.WaitSeconds, order.RequestedBy, now);
         return entry with
         {

@@ -24,7 +24,7 @@ public static class CheckedRestarts
         }
 
         var name = FleetMember.NameOf(target);
-        return watch.LeftAlone(name) ?? new(BeingProbed, $"{name} is still being probed after its update.");
+        return watch.LeftAlone(name) ?? new(BeingProbed, $"{name} is still being checked after its update.");
     }
 
     /// <summary>
@@ -59,7 +59,7 @@ public static class CheckedRestarts
     public static Outcome<OutboxEntry> Of(
         OutboxEntry restart, Target target, IReadOnlyDictionary<string, Protection> scopes, IEnumerable<string> groups, bool isServer)
     {
-        if ((target.RefuseByPolicy(WorkKind.Restart, OperationOrigin.Schedule) ?? Refused(target)) is { } refusal)
+        if (Refused(target) is { } refusal)
         {
             return refusal;
         }

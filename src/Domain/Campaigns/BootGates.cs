@@ -45,7 +45,7 @@ internal static class BootGates
             var hasZfs = node.Storages?.Any(storage => storage is { Type: "zfspool", Health: not null }) is true;
             if (hasZfs && node.ZfsPools is null && order.TakesDown())
             {
-                yield return $"The agent of {node.Node} is too old to check ZFS pools and boot partitions before a restart. "
+                yield return $"The agent of {node.Node} is too old to check ZFS pools and boot partitions before a reboot. "
                     + "Upgrade it, or see zpool status there.";
             }
         }
@@ -93,7 +93,7 @@ internal static class BootGates
 
         var causes = string.Join(' ', damaged.Select(pool => Describe(seen, pool)));
         var accept = order.HowToAccept(damaged.Select(pool => AcceptedWarnings.Pool(pool.Key)));
-        return [Wait(Pools, $"{causes} The host may not come back from a restart. See zpool status there. {accept}")];
+        return [Wait(Pools, $"{causes} The node may not come back from a reboot. See zpool status there. {accept}")];
     }
 
     private static IEnumerable<GateResult> OfPartitions(CampaignOrder order, NodePicture? seen, long needed)

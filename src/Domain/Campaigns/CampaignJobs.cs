@@ -148,7 +148,7 @@ public static class CampaignJobs
     private static string What(OperationRecord operation) => operation.Kind switch
     {
         OperationKind.Patch => "The update",
-        OperationKind.Reboot => "The restart",
+        OperationKind.Reboot => "The reboot",
         _ => operation.Reason ?? "Step",
     };
 

@@ -42,7 +42,7 @@ public static class CampaignMachine
             Harm = HarmHalts.Inherit(campaign.Harm, plan.Order),
             Nodes = [.. plan.Nodes.Select(node => new NodeProgress(node.Node, NodeStep.Pending) { Since = now, Deadline = now })],
         };
-        var started = $"{plan.Order.RequestedBy} started the rolling update of {Wording.Count(plan.Nodes.Count, "host")}.";
+        var started = $"{plan.Order.RequestedBy} started the rolling update of {Wording.Count(plan.Nodes.Count, "node")}.";
         if (plan.WatchOnly is { } watching)
         {
             started += $" Left out, since set to watch only: {watching.Listed()}.";
@@ -147,8 +147,8 @@ public static class CampaignMachine
         return campaign.Current is not { Step: NodeStep.Approval } current || current.Node != node
             ? campaign.Nodes.Any(one => one.Node == node && one.Approved)
                 ? campaign
-                : new Refusal("nothing-to-approve", $"No restart of {node} waits for approval.")
-            : campaign.With(current with { Approved = true }).Tell(node, $"{by} approved the restart of {node}.", now);
+                : new Refusal("nothing-to-approve", $"No reboot of {node} waits for approval.")
+            : campaign.With(current with { Approved = true }).Tell(node, $"{by} approved the reboot of {node}.", now);
     }
 
     /// <summary>What became of the campaign's events: they are in history up to a number.</summary>

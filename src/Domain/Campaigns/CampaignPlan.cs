@@ -55,26 +55,29 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
         var known = picture.Nodes.Select(node => node.Node).ToHashSet();
         if (order.Nodes is { } asked && (asked.Distinct().Count() != asked.Count || asked.Count is 0))
         {
-            return Refused("nodes", asked.Count is 0 ? "No host is named." : "A host is named twice.");
+            return Refused("nodes", asked.Count is 0 ? "No node is named." : "A node is named twice.");
         }
 
         if ((order.Nodes ?? []).Concat(order.Canary is { } one ? [one] : []).Where(node => !known.Contains(node)).Select(node => (NodeName?)node).FirstOrDefault() is { } stranger)
         {
-            return Refused("unknown-node", $"This cluster has no host {stranger}.");
+            return Refused("unknown-node", $"This cluster has no node {stranger}.");
         }
 
         if (order is { Canary: { } canary, Nodes: { } named } && !named.Contains(canary))
         {
-            return Refused("canary", $"The canary {canary} is not among the hosts named.");
+            return Refused("canary", $"The canary {canary} is not among the nodes named.");
         }
 
         var watching = picture.Nodes.Where(node => node.WatchesOnly && order.Mode is PatchMode.Apply).Select(node => node.Node).ToArray();
-        var ignored = picture.Nodes.Where(node => node.IsIgnored && !order.ByHand).Select(node => node.Node).ToArray();
-        var wanted = Ordered(order, picture, serverOn, now).Except(watching).Except(ignored).ToArray();
-        if (Array.FindAll(ignored, node => order.Canary == node || (order.Nodes?.Contains(node) ?? wanted is [])) is [var unwanted, ..])
+        var barred = picture.Nodes.Where(node => !order.ByHand && RefuseByPolicy(node) is not null).ToArray();
+        var wanted = Ordered(order, picture, serverOn, now).Except(watching).Except(barred.Select(node => node.Node)).ToArray();
+        if (barred.FirstOrDefault(node => order.Canary == node.Node || (order.Nodes?.Contains(node.Node) ?? wanted is [])) is { } unwanted)
         {
-            return new(order, [], count.Value?.View(), UpdatePolicy.Ignored.Refuse(unwanted.Value, changes: true, isUnattended: false));
+            return new(order, [], count.Value?.View(), RefuseByPolicy(unwanted));
         }
+
+        Refusal? RefuseByPolicy(NodePicture node) =>
+            node.Policy.Refuse(node.Node.Value, changes: true, isUnattended: order.Scheduled is not null);
 
         foreach (var node in watching)
         {
@@ -121,7 +124,7 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
             : "Ask for reboot \"never\" or without_quorum \"patch-only\", or give the cluster a quorum device.";
         return new(
             "would-lose-quorum",
-            $"{down.Node} can never be restarted: {votes.Expected} votes, {votes.Needed} needed, and not enough without it.{left} "
+            $"{down.Node} can never be rebooted: {votes.Expected} votes, {votes.Needed} needed, and not enough without it.{left} "
             + cure);
     }
 

@@ -29,6 +29,6 @@ public static class CampaignRepeats
             return null;
         }
 
-        return campaign.Order!.ByHand ? $"The work on {node} is marked as done already." : $"The restart of {node} is approved already.";
+        return campaign.Order!.ByHand ? $"The work on {node} is marked as done already." : $"The reboot of {node} is approved already.";
     }
 }

@@ -24,7 +24,7 @@ internal static partial class CampaignSteps
             NodeStep.Patch => AfterWork(campaign, node, now, () => Patched(TellLeftOut(campaign, node, now), node, now)),
             NodeStep.Assess => Assess(campaign, node, seen, picture, now),
             NodeStep.Approval when campaign.Order!.ByHand => HandOver.Look(campaign, node, picture, now, next),
-            NodeStep.Approval when node.Approved => campaign.Go(node, NodeStep.Ready, $"The restart of {node.Node} is approved.", now),
+            NodeStep.Approval when node.Approved => campaign.Go(node, NodeStep.Ready, $"The reboot of {node.Node} is approved.", now),
             NodeStep.Approval => campaign,
             NodeStep.Ready when campaign.Probing?.HaltsFor is not null => GuestProbes.Halt(campaign, node, now),
             NodeStep.Ready when GuestProbes.AreAwaited(campaign) => GuestProbes.Await(campaign, node, now),
@@ -61,7 +61,7 @@ internal static partial class CampaignSteps
             NodeStep.Reboot when now < node.Deadline && node.Work.Any(work => work.End is { WrongKernel: true }) => campaign,
             NodeStep.Reboot when OwnReboots.IsAtWork(campaign, node, seen, now) => campaign,
             NodeStep.Reboot => AfterWork(campaign, node, now,
-                () => AfterDeadline(campaign, node, $"{node.Node} has not reported since its restart.", now)),
+                () => AfterDeadline(campaign, node, $"{node.Node} has not reported since its reboot.", now)),
             NodeStep.CephRestart => AfterWork(campaign, node, now, () => CephSteps.Restarted(campaign, node, now)),
             NodeStep.Back when HarmHalts.BeforeReturn(campaign, node, seen, now) is { } broken => broken,
             NodeStep.Back when ReleaseMoves.BeforeFailback(campaign, node, picture, now) is [_, ..] down =>
@@ -132,9 +132,9 @@ internal static partial class CampaignSteps
                 $"The canary {order.Canary} was not done.",
             NodeStep.Ready when now >= node.Deadline
                 && node.WaitsFor?.FirstOrDefault(gate => gate.Name is GroupedGuests.Gate) is { } room =>
-                $"{node.Node} is updated, but not restarted. {room.Reason}",
+                $"{node.Node} is updated, but not rebooted. {room.Reason}",
             NodeStep.Approval or NodeStep.Ready or NodeStep.LastLook when node.BootId is null && now + needed >= end =>
-                $"{node.Node} is updated, but the window has no time left for its restart.",
+                $"{node.Node} is updated, but the window has no time left for its reboot.",
             _ => null,
         };
     }
@@ -146,7 +146,7 @@ internal static partial class CampaignSteps
             return campaign.Go(node, NodeStep.Skipped, node.Note!, now);
         }
 
-        var text = node.Guests is [_, ..] ? $"{node.Note} Its guests move back." : node.Note!;
+        var text = node.Guests is [_, ..] ? $"{node.Note} Its guests migrate back." : node.Note!;
         return campaign.Go(node with { Failed = true }, NodeStep.Back, text, now);
     }
 
@@ -220,9 +220,9 @@ internal static partial class CampaignSteps
     {
         NodeStep.PatchGuests => "The update of its guests",
         NodeStep.Patch => "Its update",
-        NodeStep.Reboot => "Its restart",
+        NodeStep.Reboot => "Its reboot",
         NodeStep.CephRestart => "The restart of its daemon of Ceph",
-        NodeStep.Drain or NodeStep.GuestsHome => "The move of its guests",
+        NodeStep.Drain or NodeStep.GuestsHome => "The migration of its guests",
         NodeStep.CephFlagsOn or NodeStep.CephFlagsOff => "The change of Ceph's noout flag",
         _ => "The change of its maintenance mode",
     };
@@ -264,13 +264,13 @@ internal static partial class CampaignSteps
         if (seen is null || seen.At <= node.Since || !seen.IsFresh(now) || !isKnown)
         {
             return AfterDeadline(campaign, node, seen?.RebootReason
-                ?? $"{node.Node} has not said since its update whether it needs a restart.", now);
+                ?? $"{node.Node} has not said since its update whether it needs a reboot.", now);
         }
 
         if (CephSteps.RestartsDaemons(campaign, seen, picture))
         {
             var first = order.ApproveReboots ? NodeStep.Approval : NodeStep.Ready;
-            return campaign.Go(node with { RestartedDaemons = [] }, first, $"Daemons of Ceph run old code on {node.Node}.", now);
+            return campaign.Go(node with { RestartedDaemons = [] }, first, $"Ceph daemons run an outdated version on {node.Node}.", now);
         }
 
         if (order.Reboot is RebootPolicy.Never || (order.Reboot is RebootPolicy.IfNeeded && seen.RebootRequired is false))
@@ -280,12 +280,12 @@ internal static partial class CampaignSteps
 
         if (order.WithoutQuorum is WithoutQuorum.PatchOnly && QuorumCount.Of(picture, now) is { Value: { } count } && !count.CouldSurviveLossOf(node.Node))
         {
-            var note = $"{node.Node} needs a restart and was not restarted: the rest of the cluster would lose quorum.";
+            var note = $"{node.Node} needs a reboot and was not rebooted: the rest of the cluster would lose quorum.";
             return Restored(campaign, node with { Note = note }, now);
         }
 
         var reason = seen.RebootRequired is null ? null : seen.RebootReason;
-        return campaign.Go(node, order.ApproveReboots ? NodeStep.Approval : NodeStep.Ready, reason ?? $"{node.Node} is to restart.", now);
+        return campaign.Go(node, order.ApproveReboots ? NodeStep.Approval : NodeStep.Ready, reason ?? $"{node.Node} is to reboot.", now);
     }
 
     // A node on which nothing was done is passed over: the next one's own conditions are looked at all the same.
@@ -301,12 +301,12 @@ internal static partial class CampaignSteps
             Kernel = node.Kernel ?? seen.KernelNewest,
             TriesKernelSeries = KernelSeries.GoesFirst(campaign, seen, picture),
         };
-        return Ask(campaign, node, NodeStep.Reboot, [new(next(), NodeWork.Reboot, node.Node)], $"Restarting {node.Node}.", now);
+        return Ask(campaign, node, NodeStep.Reboot, [new(next(), NodeWork.Reboot, node.Node)], $"Rebooting {node.Node}.", now);
     }
 
     private static CampaignState Return(CampaignState campaign, NodeProgress node, DateTimeOffset now)
     {
-        var back = campaign.Go(node with { Rebooted = true }, NodeStep.Back, $"{node.Node} has restarted.", now);
+        var back = campaign.Go(node with { Rebooted = true }, NodeStep.Back, $"{node.Node} has rebooted.", now);
         return HarmHalts.AfterReboot(back, node.Work is [var reboot] ? reboot.End : null, now);
     }
 
@@ -475,7 +475,7 @@ internal static partial class CampaignSteps
             : !count.Value.IsQuorate ? "The cluster has no quorum."
             : !count.Value.IsUp(node.Node) ? $"{node.Node} is not part of the quorum."
             : campaign.Order is { Reboot: RebootPolicy.IfNeeded } && node.Rebooted
-                && seen.RebootRequired is null ? $"{node.Node} does not say whether it needs another restart."
+                && seen.RebootRequired is null ? $"{node.Node} does not say whether it needs another reboot."
             : null;
     }
 
@@ -503,9 +503,9 @@ internal static partial class CampaignSteps
 
         return node switch
         {
-            { Rebooted: true } => node with { Note = $"{node.Node} was restarted, and still needs a restart: {reason}." },
+            { Rebooted: true } => node with { Note = $"{node.Node} was rebooted, and still needs a reboot: {reason}." },
             { RestartedDaemons: not null } =>
-                node with { Note = $"Only Ceph was restarted, and {node.Node} still needs a restart: {reason}." },
+                node with { Note = $"Only Ceph was restarted, and {node.Node} still needs a reboot: {reason}." },
             _ => node,
         };
     }

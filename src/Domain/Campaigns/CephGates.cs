@@ -71,8 +71,8 @@ internal static class CephGates
         }
 
         var reason = $"{seen.Node} has or would get Ceph {offered}, and the monitors run Ceph {running}. "
-            + "A new release needs another order than host by host, and has no way back. "
-            + "Follow Proxmox's guide: install it on all hosts, then restart all monitors, then the managers, OSDs and metadata servers. "
+            + "A new release needs another order than node by node, and can't be rolled back. "
+            + "Follow Proxmox's guide: install it on all nodes, then restart all monitors, then the managers, OSDs and metadata servers. "
             + $"To stay at Ceph {running}, enable only its repository.";
         return [new(ReleaseGate, GateVerdict.Never, reason)];
     }
@@ -91,7 +91,7 @@ internal static class CephGates
         string[] pools = [.. picture.Nodes.SelectMany(node => node.Ceph?.SingleCopyPools ?? []).Distinct()];
         if (order.MayStopCeph() && pools is not [])
         {
-            yield return $"These pools of Ceph write only one copy while a host restarts: {Wording.FirstOf(pools, MostNamed)}. "
+            yield return $"These pools of Ceph write only one copy while a node reboots: {Wording.FirstOf(pools, MostNamed)}. "
                 + "If a disk fails then, data is lost. Give them size 3 and min_size 2.";
         }
     }
@@ -101,7 +101,7 @@ internal static class CephGates
         var voices = Voices(picture, now).ToArray();
         if (voices is [] && picture.Nodes.Any(node => node.Sees?.Ceph is not null))
         {
-            return Wait("Ceph's health is not known: no host with Ceph has a current report.");
+            return Wait("Ceph's health is not known: no node with Ceph has a current report.");
         }
 
         foreach (var voice in voices)

@@ -72,7 +72,7 @@ internal static class CephHealth
         "OSD_DOWN" or "OSD_HOST_DOWN" => "Start or replace the OSDs that are down.",
         "PG_DEGRADED" or "PG_AVAILABILITY" or "OBJECT_MISPLACED" or "FS_DEGRADED" => "Let Ceph recover.",
         "OSD_NEARFULL" or "OSD_BACKFILLFULL" or "POOL_NEARFULL" or "POOL_BACKFILLFULL" or "POOL_FULL" => "Remove data, or add OSDs.",
-        "MON_DISK_LOW" => "Make room on / of that monitor's host.",
+        "MON_DISK_LOW" => "Make room on / of that monitor's node.",
         "MDS_INSUFFICIENT_STANDBY" => "Start or add a metadata server.",
         CephSeen.OsdFlagsCheck => "Upgrade the agents: an older one does not say which flags these are.",
         _ => "See ceph health detail.",

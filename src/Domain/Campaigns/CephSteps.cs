@@ -52,7 +52,7 @@ internal static class CephSteps
             var setting = new CampaignWork(next(), NodeWork.CephFlagsOn, node.Node) { IsFirstTry = !isSet };
             return Ask(
                 campaign with { CephFlags = ["noout"] }, node, NodeStep.CephFlagsOn, [setting],
-                "Setting Ceph's noout flag: no data moves while a host is away.", now);
+                "Setting Ceph's noout flag: no data moves while a node is away.", now);
         }
 
         // An OSD that has the flag already, and not from an earlier try, has the owner's.
@@ -101,7 +101,7 @@ internal static class CephSteps
         }
 
         var work = new CampaignWork(next(), NodeWork.RestartCeph, node.Node) { Daemon = daemon };
-        return Ask(campaign, node, NodeStep.CephRestart, [work], $"Restarting Ceph's {daemon}. No guest moves.", now);
+        return Ask(campaign, node, NodeStep.CephRestart, [work], $"Restarting Ceph's {daemon}. No guest migrates.", now);
     }
 
     /// <summary>Goes on once a daemon's restart has ended well.</summary>

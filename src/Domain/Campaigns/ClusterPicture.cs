@@ -197,9 +197,9 @@ public sealed record NodePicture
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WatchesOnly { get; init; }
 
-    /// <summary>Whether its update policy keeps it out of all rolling updates.</summary>
+    /// <summary>Its update policy.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsIgnored { get; init; }
+    public UpdatePolicy Policy { get; init; }
 
     /// <summary>Whether its agent has <see cref="Capability.NodeUpdates"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

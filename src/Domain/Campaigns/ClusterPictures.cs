@@ -37,7 +37,7 @@ public static class ClusterPictures
         var release = PveReleases.MajorOf(known.Inventory?.Report?.PveVersion);
         var debian = known.Inventory?.Report?.Host?.Os?.VersionId;
         var watchesOnly = Capability.Has(known.Inventory?.Report, Capability.WatchOnly);
-        var isIgnored = UpdatePolicies.Resolve(member.Annotation?.Policy, member.Annotation?.Tags ?? []) is UpdatePolicy.Ignored;
+        var policy = UpdatePolicies.Resolve(member.Annotation?.Policy, member.Annotation?.Tags ?? []);
         if (known is not { Spoken: true, Inventory: { Report: { } report, ReceivedAt: { } received } inventory })
         {
             return new()
@@ -48,7 +48,7 @@ public static class ClusterPictures
                 PveRelease = release,
                 DebianRelease = debian,
                 WatchesOnly = watchesOnly,
-                IsIgnored = isIgnored,
+                Policy = policy,
                 Watch = known.Inventory?.Updates.Watch,
             };
         }
@@ -86,7 +86,7 @@ public static class ClusterPictures
             PveRelease = release,
             DebianRelease = debian,
             WatchesOnly = watchesOnly,
-            IsIgnored = isIgnored,
+            Policy = policy,
             HasUnfinishedPackages = report.Host?.HasUnfinishedPackages,
             AgentVersion = report.AgentVersion,
             // The last list is kept when a newer one could not be made: it is not of now.

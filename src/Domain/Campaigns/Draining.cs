@@ -51,7 +51,7 @@ internal static class Draining
         }
 
         CampaignWork[] stops = [.. pinned.Select(move => new CampaignWork(next(), NodeWork.StopGuest, node.Node) { Vmid = move.Vmid })];
-        var asked = Ask(campaign, node, NodeStep.MaintenanceOn, stops, $"HA is asked to stop {Named(pinned)}, which cannot move.", now);
+        var asked = Ask(campaign, node, NodeStep.MaintenanceOn, stops, $"HA is asked to stop {Named(pinned)}, which cannot migrate.", now);
         return asked.With(asked.Current! with { Deadline = now + CampaignMachine.Limit(campaign.Order!, NodeStep.Drain) });
     }
 
@@ -164,7 +164,7 @@ internal static class Draining
             .Select(move => (Move: move, Why: move.Failure!))
             .ToArray();
         var instead = GuestMoves.Instead(campaign.Order!, node.Node, refused, picture, now);
-        var texts = refused.Select(one => $"Moving {one.Move.Vmid} {one.Move.Name} to {one.Move.Target} failed: {one.Why}.");
+        var texts = refused.Select(one => $"Migrating {one.Move.Vmid} {one.Move.Name} to {one.Move.Target} failed: {one.Why}.");
         if (instead.Awaited is not [])
         {
             var awaits = $"{string.Join(" ", texts)} It is not known yet {instead.Awaited.Listed()}, and so not what becomes of them.";

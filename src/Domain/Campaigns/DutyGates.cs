@@ -95,16 +95,16 @@ public static class DutyGates
     public static GateResult WithoutCluster(GateResult gate, string name) => gate.Verdict is GateVerdict.Pass
         ? Pass(QDevice, $"{name} is the QDevice of a cluster, which keeps its quorum without it.")
         : Wait(QDevice, $"{name} is the QDevice of a cluster, which needs that vote now. "
-            + "All its hosts must be up, and none may be in an update or a restart.");
+            + "All its hosts must be up, and none may be in an update or a reboot.");
 
     /// <summary>Whether the host of a cluster with a QDevice may go down.</summary>
     /// <param name="away">The name of the QDevice's machine while that is being restarted; else null.</param>
     public static GateResult IsQDeviceUp(string? away) => away is null
-        ? Pass(QDevice, "The machine of this cluster's QDevice is not being restarted.")
-        : Wait(QDevice, $"The machine of this cluster's QDevice, {away}, is being restarted.");
+        ? Pass(QDevice, "The machine of this cluster's QDevice is not being rebooted.")
+        : Wait(QDevice, $"The machine of this cluster's QDevice, {away}, is being rebooted.");
 
     /// <summary>The same while it is, for somebody who may not see that machine.</summary>
-    public static GateResult QDeviceIsAway() => Wait(QDevice, "The machine of this cluster's QDevice is being restarted.");
+    public static GateResult QDeviceIsAway() => Wait(QDevice, "The machine of this cluster's QDevice is being rebooted.");
 
     /// <summary>The condition while it can't be told where Backup Servers and QDevices are.</summary>
     public static GateResult Unknown(string reason) => Wait(Fleet, reason);
@@ -172,7 +172,7 @@ public static class DutyGates
     {
         if (cluster.Restart is { } restart)
         {
-            return $"{restart.Node} is being restarted (operation {restart.Id}).";
+            return $"{restart.Node} is being rebooted (operation {restart.Id}).";
         }
 
         if (cluster.Campaign is { } campaign)

@@ -187,7 +187,7 @@ public static class Gates
             }
         }
 
-        return picture.Awaited(now) is { } awaited ? Wait("nodes", awaited) : Pass("nodes", "Every host is up and part of the quorum.");
+        return picture.Awaited(now) is { } awaited ? Wait("nodes", awaited) : Pass("nodes", "Every node is up and part of the quorum.");
     }
 
     internal static GateResult Ha(CampaignState campaign, NodeName node, ClusterPicture picture, DateTimeOffset now)
@@ -250,7 +250,7 @@ public static class Gates
         }
 
         return !own && HaMoves(picture, now) is [_, ..] moving
-            ? Wait("ha", $"HA is moving {moving.Listed()}.")
+            ? Wait("ha", $"HA is migrating {moving.Listed()}.")
             : Pass("ha", "HA is healthy, or not used.");
     }
 
@@ -278,7 +278,7 @@ public static class Gates
         }
 
         var isEmptied = campaign.Nodes.Any(progress => progress.Node == node && progress is { Guests: not null, Step: not NodeStep.Ready });
-        return isEmptied ? tasks : Wait("tasks", $"A restart of {node} could cost its guests a backup: {due}.");
+        return isEmptied ? tasks : Wait("tasks", $"A reboot of {node} could cost its guests a backup: {due}.");
     }
 
     private static GateResult Agent(NodePicture? seen, NodeName node) => Version.TryParse(seen?.AgentVersion?.Split('-', '+')[0], out var version) switch
@@ -328,7 +328,7 @@ public static class Gates
         return now + needed < end
             ? Pass("window", $"The window is open until {end:u}.")
             : new("window", GateVerdict.Never, takesDown
-                && now < end ? $"The window ends at {end:u}; a restart may take {needed}." : $"The window ended at {end:u}.");
+                && now < end ? $"The window ends at {end:u}; a reboot may take {needed}." : $"The window ended at {end:u}.");
     }
 
     private static GateResult Space(NodePicture? seen, NodeName node) => seen switch

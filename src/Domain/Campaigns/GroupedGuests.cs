@@ -49,7 +49,7 @@ public sealed record GroupedGuests(IReadOnlyDictionary<Vmid, IReadOnlyList<Group
     internal string? Overdrawn(NodeName node, IReadOnlyList<GuestMove> moves) =>
         Down(moves).GroupBy(group => group.Name).FirstOrDefault(one => one.Count() > one.First().MaxUnavailable) is { } over
             ? $"{over.Count()} members of group {over.Key} would be down with {node}, and its max_unavailable is "
-                + $"{over.First().MaxUnavailable}. Spread them over the hosts, or raise the limit."
+                + $"{over.First().MaxUnavailable}. Spread them over the nodes, or raise the limit."
             : null;
 
     internal GateResult Condition(CampaignState campaign, NodeName node, IReadOnlyList<GuestMove> moves)

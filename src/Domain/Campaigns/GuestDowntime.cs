@@ -59,7 +59,7 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
 
         if (move.Way is GuestWay.ShutDown or GuestWay.Leave)
         {
-            return Is(DowntimeKind.WholeRestart, RestartMinutes, $"Down for the whole restart, about {RestartMinutes} min.");
+            return Is(DowntimeKind.WholeRestart, RestartMinutes, $"Down for the whole reboot, about {RestartMinutes} min.");
         }
 
         if (move.Type is GuestType.Qemu)
@@ -70,10 +70,10 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
         var each = MoveMinutes + (copy?.Minutes ?? 0);
         if (!comesBack)
         {
-            return Is(DowntimeKind.MovedOnce, each, $"Stopped and moved once, about {each} min{Copying(copy)}.");
+            return Is(DowntimeKind.MovedOnce, each, $"Stopped and migrated once, about {each} min{Copying(copy)}.");
         }
 
-        return Is(DowntimeKind.MovedTwice, 2 * each, $"Stopped and moved twice, about {each} min each time{Copying(copy)}.");
+        return Is(DowntimeKind.MovedTwice, 2 * each, $"Stopped and migrated twice, about {each} min each time{Copying(copy)}.");
 
         GuestDowntime Is(DowntimeKind kind, int? minutes, string text)
         {
@@ -102,7 +102,7 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
     {
         if (guests is null)
         {
-            return "The downtime is not known: the host has not listed its guests.";
+            return "The downtime is not known: the node has not listed its guests.";
         }
 
         if (guests.Count is 0)

@@ -54,7 +54,7 @@ public static class GuestMoves
 
             if (guest is { Template: false, Status: not GuestStatus.Stopped } && moves.All(move => move.Vmid != guest.Vmid))
             {
-                return [Awaits($"{Named(guest)} did not run on {node} when its guests left, and may run now. Move it or shut it down.")];
+                return [Awaits($"{Named(guest)} did not run on {node} when its guests left, and may run now. Migrate it or shut it down.")];
             }
         }
 
@@ -191,7 +191,7 @@ public static class GuestMoves
         GateResult? probes = null;
         if (picture.Watches![guest.Vmid] is not null)
         {
-            probes = Awaits($"{Named(guest)} needs its snapshot until the second round of probes after its update.");
+            probes = Awaits($"{Named(guest)} needs its snapshot until the second health check after its update.");
         }
 
         return new(freed.Move with { RemovesSnapshots = true }, probes);
@@ -203,7 +203,7 @@ public static class GuestMoves
         var single = picture.Nodes.Count is 1;
         return guest switch
         {
-            { Status: GuestStatus.Paused } => Is(GuestWay.Leave, "It is paused, so its host is not restarted.") with
+            { Status: GuestStatus.Paused } => Is(GuestWay.Leave, "It is paused, so its host is not rebooted.") with
             {
                 Condition = IsPaused(guest),
             },
@@ -224,13 +224,13 @@ public static class GuestMoves
                 },
             { Lock: { } held } => Is(GuestWay.ShutDown, $"It is locked ({held}).") with { Condition = IsLocked(guest, held) },
             _ when order.Drain is DrainPolicy.ShutDown => Is(GuestWay.ShutDown, "It is shut down and started again."),
-            _ when single => Is(GuestWay.ShutDown, "There is no other host to move to."),
-            { HaManaged: null } => Is(GuestWay.ShutDown, "It is not moved while it is not known whether HA manages it.") with
+            _ when single => Is(GuestWay.ShutDown, "There is no other node to migrate to."),
+            { HaManaged: null } => Is(GuestWay.ShutDown, "It is not migrated while it is not known whether HA manages it.") with
             {
                 Condition = Awaits($"It is not known whether HA manages {Named(guest)}."),
             },
-            { Pinned: { } pinned } => Is(GuestWay.ShutDown, $"It is shut down and started again, as it cannot move: {pinned}"),
-            { MemoryBytes: null } => Is(GuestWay.ShutDown, "It is not moved while it is not known how much memory it needs.") with
+            { Pinned: { } pinned } => Is(GuestWay.ShutDown, $"It is shut down and started again, as it cannot migrate: {pinned}"),
+            { MemoryBytes: null } => Is(GuestWay.ShutDown, "It is not migrated while it is not known how much memory it needs.") with
             {
                 Condition = Awaits($"It is not known how much memory {Named(guest)} needs."),
             },
@@ -244,12 +244,12 @@ public static class GuestMoves
     {
         if (Unanswered(node, guest, now) is { } unknown)
         {
-            return new(Move(guest, GuestWay.Ha, "HA is to move it; it is not known yet whether Proxmox VE allows that."), Awaits(unknown));
+            return new(Move(guest, GuestWay.Ha, "HA is to migrate it; it is not known yet whether Proxmox VE allows that."), Awaits(unknown));
         }
 
         if (guest.Lock is { } held)
         {
-            return new(Move(guest, GuestWay.Ha, $"HA is to move it, and it is locked ({held})."), IsLocked(guest, held));
+            return new(Move(guest, GuestWay.Ha, $"HA is to migrate it, and it is locked ({held})."), IsLocked(guest, held));
         }
 
         if (Pinned(guest, node.Node, picture) is { } pinned)
@@ -277,16 +277,16 @@ public static class GuestMoves
             return OfPinned(order, node, guest, $"HA could choose {watching}, which is set to watch only");
         }
 
-        var reason = $"HA could move {Named(guest)} to {watching}, which is set to watch only.";
+        var reason = $"HA could migrate {Named(guest)} to {watching}, which is set to watch only.";
         var stop = guest.IsServer ? string.Empty : " Or ask for ha_pinned \"stop\" to have HA stop it first and start it again afterwards.";
-        var cure = $"End watch only there, or move the guest yourself.{stop}";
+        var cure = $"End watch only there, or migrate the guest yourself.{stop}";
         return new(Move(guest, GuestWay.Ha, reason), new(Gates.HaPinned, GateVerdict.Never, $"{reason} {cure}"));
     }
 
     // HA chooses the target, and knows nothing of releases. A service that it has stopped stays where it is.
     private static Decision OfMixedReleases(CampaignOrder order, NodePicture node, GuestPicture guest, GateResult down)
     {
-        var reason = $"HA could move {Named(guest)} to an older release: {down.Reason}.";
+        var reason = $"HA could migrate {Named(guest)} to an older release: {down.Reason}.";
         if (down.Verdict is GateVerdict.Wait)
         {
             return new(Move(guest, GuestWay.Ha, reason), Awaits(reason));
@@ -298,15 +298,15 @@ public static class GuestMoves
         }
 
         var stop = guest.IsServer ? string.Empty : " Or ask for ha_pinned \"stop\" to have HA stop it first and start it again afterwards.";
-        var cure = $"Upgrade the older hosts first, or move the guest yourself.{stop}";
+        var cure = $"Upgrade the older nodes first, or migrate the guest yourself.{stop}";
         return new(Move(guest, GuestWay.Ha, reason), new(Gates.HaPinned, GateVerdict.Never, $"{reason} {cure}"));
     }
 
     private static GuestMove ByHa(NodePicture node, GuestPicture guest)
     {
         var way = guest.Type is GuestType.Lxc
-            ? "HA moves it: a container is stopped, moved and started there."
-            : "HA moves it while it runs.";
+            ? "HA migrates it: a container is stopped, migrated and started there."
+            : "HA migrates it while it runs.";
         var stays = guest.HaFailback is false ? " It stays there: HA does not bring it back (failback 0)." : string.Empty;
         if (Barred(guest) is not { } barred)
         {
@@ -322,7 +322,7 @@ public static class GuestMoves
         var service = $"{(guest.Type is GuestType.Lxc ? "ct" : "vm")}:{guest.Vmid} {guest.Name}";
         if (guest.IsServer)
         {
-            var stuck = $"This server runs in {service}, which HA cannot move: {pinned}. Change that, or take it out of HA.";
+            var stuck = $"This server runs in {service}, which HA cannot migrate: {pinned}. Change that, or take it out of HA.";
             return new(Move(guest, GuestWay.Ha, stuck), new(Gates.HaPinned, GateVerdict.Never, stuck));
         }
 
@@ -332,13 +332,13 @@ public static class GuestMoves
                 + "Maintenance mode would take it down and leave it down. "
                 + "Ask for ha_pinned \"stop\" to have HA stop it first and start it again afterwards, or change what keeps it there.";
             return new(
-                Move(guest, GuestWay.Ha, $"HA cannot move it, so {node.Node} is not taken down: {pinned}"),
+                Move(guest, GuestWay.Ha, $"HA cannot migrate it, so {node.Node} is not taken down: {pinned}"),
                 new(Gates.HaPinned, GateVerdict.Never, reason));
         }
 
         var stop = Move(
-            guest, GuestWay.ShutDown, $"HA is asked to stop it before, and to start it again afterwards. It cannot move: {pinned}");
-        var old = $"The agent of {node.Node} is too old to have HA stop {service}, which cannot move: upgrade it.";
+            guest, GuestWay.ShutDown, $"HA is asked to stop it before, and to start it again afterwards. It cannot migrate: {pinned}");
+        var old = $"The agent of {node.Node} is too old to have HA stop {service}, which cannot migrate: upgrade it.";
         return new(stop with { ThroughHa = true }, node.AnswersTakeDown ? null : new(Gates.HaPinned, GateVerdict.Wait, old));
     }
 
@@ -346,7 +346,7 @@ public static class GuestMoves
     {
         if (Unanswered(node, guest, now) is { } unknown)
         {
-            return new(Move(guest, GuestWay.Migrate, "It is to move; it is not known yet where Proxmox VE allows that."), Awaits(unknown));
+            return new(Move(guest, GuestWay.Migrate, "It is to migrate; it is not known yet where Proxmox VE allows that."), Awaits(unknown));
         }
 
         var place = room.Take(guest, []);
@@ -355,9 +355,9 @@ public static class GuestMoves
             { Node: { } target } => new(
                 Move(guest, GuestWay.Migrate, Moves(guest.Type) + Unasked(node)) with { Target = target, Barred = Barred(guest) }, null),
             { Unknown: [] } =>
-                new(Move(guest, GuestWay.ShutDown, $"It is shut down and started again, as it can move nowhere: {place.Against}"), null),
+                new(Move(guest, GuestWay.ShutDown, $"It is shut down and started again, as it can migrate nowhere: {place.Against}"), null),
             _ => new(
-                Move(guest, GuestWay.ShutDown, "No other host is known to have room for it."),
+                Move(guest, GuestWay.ShutDown, "No other node is known to have room for it."),
                 new("room", GateVerdict.Wait, $"It is not known yet {place.Unknown.Listed()}: guests of {node.Node} may go there.")),
         };
     }
@@ -391,7 +391,7 @@ public static class GuestMoves
             : $" Whether Proxmox VE allows that is not known beforehand: the agent of {node.Node} is too old to ask.";
 
     private static string Moves(GuestType type) =>
-        type is GuestType.Lxc ? "A container is shut down, moved and started there." : "It moves while it runs.";
+        type is GuestType.Lxc ? "A container is shut down, migrated and started there." : "It migrates while it runs.";
 
     private static string Named(GuestPicture guest) => $"{(guest.Type is GuestType.Lxc ? "CT" : "VM")} {guest.Vmid} {guest.Name}";
 
@@ -402,7 +402,7 @@ public static class GuestMoves
 
     // Proxmox VE can't shut a paused VM down. When its host goes down, it cuts the VM's power.
     private static GateResult IsPaused(GuestPicture guest) =>
-        Awaits($"{Named(guest)} is paused, and the restart of its host would cut its power. Resume it, or hibernate it.");
+        Awaits($"{Named(guest)} is paused, and the reboot of its host would cut its power. Resume it, or hibernate it.");
 
     private static GateResult IsLocked(GuestPicture guest, string held)
     {

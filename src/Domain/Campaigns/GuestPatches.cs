@@ -55,7 +55,7 @@ public static class GuestPatches
             { PlatformFamily: PlatformFamily.Unknown, Seen.Os: { } os } when WholeSystems.UpdateOf(os) is { } update =>
                 new(guest.Vmid, guest.Type, guest.Name, null, $"It is updated as a whole, by itself ({update})."),
             _ when GuestSkips.IsSkipped(order, guest.Agent?.Value ?? guest.Id) =>
-                new(guest.Vmid, guest.Type, guest.Name, null, "A person has skipped it."),
+                new(guest.Vmid, guest.Type, guest.Name, null, "A user has skipped it."),
             { Agent: { } agent } => new(guest.Vmid, guest.Type, guest.Name, agent.Value, null),
             _ when GuestAgents.LeftOut(guest, changes: order.Mode is PatchMode.Apply) is { } refusal =>
                 new(guest.Vmid, guest.Type, guest.Name, null, refusal.Message),

@@ -67,7 +67,7 @@ public static class GuestProbes
         campaign = campaign with { Probing = probing with { Stage = ProbingStage.Idle, Guests = isWatched ? well : [], IsRepeat = false } };
         if (well is not [])
         {
-            campaign = campaign.Tell(probing.Node, $"The probes of {Named(well)} pass as before.", now);
+            campaign = campaign.Tell(probing.Node, $"The health checks of {Named(well)} pass as before.", now);
         }
 
         var worse = probes.Where(probe => probe.IsWorse).ToArray();
@@ -148,7 +148,7 @@ public static class GuestProbes
             return campaign;
         }
 
-        var late = (node.Guests ?? []).Select(move => new ProbedGuest(move.Vmid, move.Name, "It did not run when the others were probed."));
+        var late = (node.Guests ?? []).Select(move => new ProbedGuest(move.Vmid, move.Name, "It did not run when the others were checked."));
         ProbedGuest[] guests = [.. probing.Guests.UnionBy(late, guest => guest.Vmid)];
         var probed = Array.FindAll(guests, guest => guest.Unprobed is null);
         var stage = probed is [] ? ProbingStage.Idle : ProbingStage.After;
@@ -169,7 +169,7 @@ public static class GuestProbes
             return campaign;
         }
 
-        var gate = new GateResult("probes", GateVerdict.Wait, $"Waiting for the probes of the guests of {campaign.Probing.Node}.");
+        var gate = new GateResult("probes", GateVerdict.Wait, $"Waiting for the health checks of the guests of {campaign.Probing.Node}.");
         return CampaignSteps.Waiting(campaign, node, [gate], now);
     }
 
@@ -194,10 +194,10 @@ public static class GuestProbes
 
         if (probe.Task?.Failure is { } failure)
         {
-            return $"The probes could not run: {failure.Message.TrimEnd('.')}.";
+            return $"The health checks could not run: {failure.Message.TrimEnd('.')}.";
         }
 
-        return probe.Refusal?.Message ?? "The probes have not ended in time.";
+        return probe.Refusal?.Message ?? "The health checks have not ended in time.";
     }
 
     private static CampaignState TellUnprobed(CampaignState campaign, IEnumerable<ProbedGuest> guests, DateTimeOffset now)

@@ -40,7 +40,7 @@ public static class HandOver
             return null;
         }
 
-        return new(Busy, $"A person works on {node.Node} in rolling update {campaign.Id}. Try again when that is done.");
+        return new(Busy, $"A user works on {node.Node} in rolling update {campaign.Id}. Try again when that is done.");
     }
 
     /// <summary>The condition that no work is left which was queued before <see cref="Refused"/> began to refuse it.</summary>
@@ -50,7 +50,7 @@ public static class HandOver
     {
         if (unended.FirstOrDefault(work => Disturbs(work, node)) is not { } other)
         {
-            return new("other-work", GateVerdict.Pass, "No update or restart is in the way.");
+            return new("other-work", GateVerdict.Pass, "No update or reboot is in the way.");
         }
 
         var what = other.Work is WorkKind.Restart ? "restart" : "update";
@@ -74,7 +74,7 @@ public static class HandOver
 
     /// <summary>Leaves the emptied node to the person.</summary>
     internal static CampaignState Begin(CampaignState campaign, NodeProgress node, DateTimeOffset now) =>
-        campaign.Go(node, NodeStep.Approval, $"{node.Node} is ready for you. Upgrade and restart it, then approve to go on.", now);
+        campaign.Go(node, NodeStep.Approval, $"{node.Node} is ready for you. Upgrade and reboot it, then approve to go on.", now);
 
     /// <summary>Takes the person's word. The step begins again, so that only later reports count.</summary>
     internal static CampaignState GoOn(CampaignState campaign, NodeProgress node, string by, DateTimeOffset now) =>
@@ -88,7 +88,7 @@ public static class HandOver
         if (node.Approved && picture.Find(node.Node) is { RebootRequired: true } seen && HandOverGates.IsSince(seen, node, now))
         {
             node = node with { Approved = false, WaitsFor = null };
-            var text = $"{node.Node} still needs a restart: {seen.RebootReason ?? "it gives no reason"}. Approve again after it.";
+            var text = $"{node.Node} still needs a reboot: {seen.RebootReason ?? "it gives no reason"}. Approve again after it.";
             campaign = campaign.With(node).Tell(node.Node, text, now);
         }
 
@@ -125,6 +125,6 @@ public static class HandOver
             return campaign;
         }
 
-        return campaign.With(node with { WaitsFor = null }).Tell(node.Node, $"The conditions for restarting {node.Node} hold.", now, gates);
+        return campaign.With(node with { WaitsFor = null }).Tell(node.Node, $"The conditions for rebooting {node.Node} hold.", now, gates);
     }
 }

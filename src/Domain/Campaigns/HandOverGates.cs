@@ -31,7 +31,7 @@ internal static class HandOverGates
         if (seen is null || !seen.IsFresh(now) || IsMissed(node.Node, picture, now))
         {
             gates.AddRange(CephWhileAway(node.Node, picture, now));
-            gates.Add(Wait(Online, $"{node.Node} is offline. That is expected while it restarts."));
+            gates.Add(Wait(Online, $"{node.Node} is offline. That is expected while it reboots."));
             return gates;
         }
 
@@ -73,11 +73,11 @@ internal static class HandOverGates
             : Wait(Online, $"{node.Node} is not part of the quorum.");
 
         // Only a node that is handed over is emptied, and has the conditions of its restart watched.
-        var warning = " Restart it only when no guest runs there and the other hosts are well.";
+        var warning = " Reboot it only when no guest runs there and the other nodes are well.";
         if (HandOver.NodeOf(campaign) is not null)
         {
             var ofRestart = WhileHeld(campaign, node, picture, now);
-            warning = ofRestart.Hold() ? string.Empty : $" Do not restart it now. {ofRestart.Reasons()}";
+            warning = ofRestart.Hold() ? string.Empty : $" Do not reboot it now. {ofRestart.Reasons()}";
         }
 
         return [online, Packages(seen, node.Node), Restarted(seen, warning), Release(seen)];
@@ -102,7 +102,7 @@ internal static class HandOverGates
         if (node.Maintenance && requested.Any(names => names?.Contains(node.Node.Value) is false))
         {
             var cure = $"To set it again: ha-manager crm-command node-maintenance enable {node.Node}";
-            yield return Wait("maintenance", $"{node.Node} is not in maintenance mode any more, so HA may move guests there. {cure}.");
+            yield return Wait("maintenance", $"{node.Node} is not in maintenance mode any more, so HA may migrate guests there. {cure}.");
         }
     }
 
@@ -145,7 +145,7 @@ internal static class HandOverGates
             .Where(guest => guest is { Template: false, Status: not GuestStatus.Stopped } && !left.Contains(guest.Vmid));
         if (running.FirstOrDefault() is { } first)
         {
-            return Wait("guests", $"{first.Vmid} {first.Name} runs on {node.Node}. Move it away or shut it down first.");
+            return Wait("guests", $"{first.Vmid} {first.Name} runs on {node.Node}. Migrate it away or shut it down first.");
         }
 
         return new("guests", GateVerdict.Pass, $"No guest has come to {node.Node}.");
@@ -155,9 +155,9 @@ internal static class HandOverGates
     {
         return seen.RebootRequired switch
         {
-            null => Wait("restart", $"{seen.Node} does not say whether it needs a restart."),
-            true => Wait("restart", $"{seen.Node} still needs a restart: {seen.RebootReason ?? "it gives no reason"}.{warning}"),
-            false => new("restart", GateVerdict.Pass, $"{seen.Node} needs no restart."),
+            null => Wait("restart", $"{seen.Node} does not say whether it needs a reboot."),
+            true => Wait("restart", $"{seen.Node} still needs a reboot: {seen.RebootReason ?? "it gives no reason"}.{warning}"),
+            false => new("restart", GateVerdict.Pass, $"{seen.Node} needs no reboot."),
         };
     }
 

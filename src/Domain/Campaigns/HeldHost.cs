@@ -50,9 +50,9 @@ public sealed record HeldHost(NodeName Node, string State, string Text)
         GateResult[] others = [.. gates.Where(gate => gate.Name is not HandOverGates.Online)];
         if (!others.Hold())
         {
-            return new(node, DoNotRestart, $"Do not restart {node} now. {others.Reasons()}");
+            return new(node, DoNotRestart, $"Do not reboot {node} now. {others.Reasons()}");
         }
 
-        return gates.Hold() ? new(node, MayRestart, $"You may upgrade and restart {node} now.") : new(node, Offline, gates.Reasons());
+        return gates.Hold() ? new(node, MayRestart, $"You may upgrade and reboot {node} now.") : new(node, Offline, gates.Reasons());
     }
 }

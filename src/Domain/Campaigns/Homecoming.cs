@@ -9,7 +9,7 @@ internal static class Homecoming
 {
     /// <summary>Begins once the node is out of maintenance mode.</summary>
     public static CampaignState Begin(CampaignState campaign, NodeProgress node, DateTimeOffset now) => node.Guests is { Count: > 0 }
-        ? Ask(campaign, node, NodeStep.GuestsHome, [], $"Moving guests back to {node.Node}.", now)
+        ? Ask(campaign, node, NodeStep.GuestsHome, [], $"Migrating guests back to {node.Node}.", now)
         : Restored(campaign, node, now);
 
     /// <summary>Looks who is not home yet, and has those brought that HA does not bring.</summary>
@@ -75,7 +75,7 @@ internal static class Homecoming
 
             if (against.Verdict is GateVerdict.Wait)
             {
-                return AfterDeadline(campaign, node, $"{guest.Move.Vmid} {guest.Move.Name} is not moved back: {against.Reason}.", now);
+                return AfterDeadline(campaign, node, $"{guest.Move.Vmid} {guest.Move.Name} is not migrated back: {against.Reason}.", now);
             }
 
             var stays = guest.Move with { Barred = [.. guest.Move.Barred ?? [], node.Node], Failure = against.Reason };
@@ -94,7 +94,7 @@ internal static class Homecoming
             return Waiting(campaign, node, [home], now);
         }
 
-        var cure = "See what HA says (ha-manager status), or have it moved (ha-manager migrate).";
+        var cure = "See what HA says (ha-manager status), or have it migrated (ha-manager migrate).";
         return AfterDeadline(campaign, node, $"HA has not brought {Named(awaited)} home to {node.Node}. {cure}", now);
     }
 

@@ -22,7 +22,7 @@ public static class HostSkips
     {
         if (campaign is not { Status: CampaignStatus.Halted, Current: { } node })
         {
-            return new(NothingToSkip, "The rolling update has not halted at a host.");
+            return new(NothingToSkip, "The rolling update has not halted at a node.");
         }
 
         if (Harm(campaign, node) is { } harm)
@@ -62,7 +62,7 @@ public static class HostSkips
         }
 
         var node = campaign.Current!;
-        var left = node.PatchedAt is null ? "It is not updated." : "It is updated, but not restarted.";
+        var left = node.PatchedAt is null ? "It is not updated." : "It is updated, but not rebooted.";
         var running = campaign with { Status = CampaignStatus.Running, Reason = null };
         var note = $"{by} skipped {host}. {left}";
         return running.Go(node with { Note = $"{note} The cause: {campaign.Reason}" }, NodeStep.Skipped, note, now);
@@ -86,12 +86,12 @@ public static class HostSkips
 
         if (HandOver.NodeOf(campaign) is not null)
         {
-            return $"Its upgrade may be half done, and guests of the next host could move there. Remove the cause. {ResumeOrEnd}";
+            return $"Its upgrade may be half done, and guests of the next node could migrate there. Remove the cause. {ResumeOrEnd}";
         }
 
         if (node.Step is NodeStep.Reboot or NodeStep.CephRestart or NodeStep.Back || node.MissesDaemons)
         {
-            return $"It is not known to be back, and the next restart could cost quorum. Bring it up. {ResumeOrEnd}";
+            return $"It is not known to be back, and the next reboot could cost quorum. Bring it up. {ResumeOrEnd}";
         }
 
         if (node.Maintenance || campaign.CephFlags.Count > 0)
@@ -111,19 +111,19 @@ public static class HostSkips
 
         if (node.Rebooted)
         {
-            return "Its new kernel did not come up, and the next host would get the same one. Repair or remove that kernel. " + ResumeOrEnd;
+            return "Its new kernel did not come up, and the next node would get the same one. Repair or remove that kernel. " + ResumeOrEnd;
         }
 
         var isInPart = node.PartlyUpdated || node.Work.Any(work => MayLeavePart(campaign.Order!, work));
         if (isInPart && node.PatchedAt is null)
         {
-            return "Its update failed and may be half installed, and guests of the next host could move there. "
+            return "Its update failed and may be half installed, and guests of the next node could migrate there. "
                 + $"Remove the cause. {ResumeOrEnd}";
         }
 
         if (campaign.Order!.Canary == node.Node)
         {
-            return $"It goes first to test the updates for the other hosts. Remove the cause. {ResumeOrEnd}";
+            return $"It goes first to test the updates for the other nodes. Remove the cause. {ResumeOrEnd}";
         }
 
         return null;
@@ -138,13 +138,13 @@ public static class HostSkips
 
         if (now >= campaign.Order.WindowEnd)
         {
-            return new(Unsafe, $"{host} can't be skipped. The window has ended, so no other host may begin. Resume with a later end.");
+            return new(Unsafe, $"{host} can't be skipped. The window has ended, so no other node may begin. Resume with a later end.");
         }
 
         var gates = Gates.Settled(campaign, host, picture, now);
         if (!gates.Hold())
         {
-            return new(Unsafe, $"{host} can't be skipped now, because no other host may begin either. {gates.Reasons()}");
+            return new(Unsafe, $"{host} can't be skipped now, because no other node may begin either. {gates.Reasons()}");
         }
 
         return null;

@@ -50,7 +50,7 @@ public static class KernelHalt
                 Pinned,
                 $"{node.Node} runs kernel {running}, which is pinned for its next boot because {wanted ?? "the new one"} did not come up. "
                 + "Remove the pin there: proxmox-boot-tool kernel unpin --next-boot, then proxmox-boot-tool refresh. "
-                + "Then repair the new kernel and restart the host, or remove that kernel. Then resume. Or end the rolling update.");
+                + "Then repair the new kernel and reboot the node, or remove that kernel. Then resume. Or end the rolling update.");
         }
 
         if (running != next)
@@ -58,7 +58,7 @@ public static class KernelHalt
             return new(
                 NotMended,
                 $"{node.Node} still runs kernel {running} and not {next}. "
-                + "Restart the host into that kernel, or remove that kernel. Then resume. Or end the rolling update.");
+                + "Reboot the node into that kernel, or remove that kernel. Then resume. Or end the rolling update.");
         }
 
         return null;

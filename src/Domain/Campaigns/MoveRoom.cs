@@ -55,7 +55,7 @@ internal sealed class MoveRoom(CampaignOrder order, NodeName from, ClusterPictur
     {
         if (refused.Contains(node.Node))
         {
-            return new(node.Node, "it was to move there and did not", null);
+            return new(node.Node, "it was to migrate there and did not", null);
         }
 
         if (guest.Route?.Barred.GetValueOrDefault(node.Node) is { } barred)
@@ -65,12 +65,12 @@ internal sealed class MoveRoom(CampaignOrder order, NodeName from, ClusterPictur
 
         if (node.WatchesOnly)
         {
-            return new(node.Node, "that host is set to watch only", null);
+            return new(node.Node, "that node is set to watch only", null);
         }
 
         if (!node.IsFresh(now))
         {
-            return new(node.Node, "it is not known how that host is", null) { IsSilent = true };
+            return new(node.Node, "it is not known how that node is", null) { IsSilent = true };
         }
 
         if (ReleaseMoves.Against(picture, from, node.Node) is { } release)

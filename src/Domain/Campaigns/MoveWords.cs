@@ -20,7 +20,7 @@ internal static class MoveWords
         var sentences = new List<string>();
         if (moves.Count(IsMoved) is > 0 and var moved)
         {
-            sentences.Add($"Moving {Wording.Count(moved, "guest")} away from {node}.");
+            sentences.Add($"Migrating {Wording.Count(moved, "guest")} away from {node}.");
         }
 
         if (moves.Count(move => move.Way is GuestWay.ShutDown) is > 0 and var stopped)
@@ -67,9 +67,9 @@ internal static class MoveWords
     /// <param name="status">What that node says of it.</param>
     public static string AfterWayOut(GuestMove move, NodeName node, NodeName? at, GuestStatus? status) => (at, status) switch
     {
-        (null, _) => $"{Named(move)} has left {node}; no other host has reported it yet.",
+        (null, _) => $"{Named(move)} has left {node}; no other node has reported it yet.",
         (_, GuestStatus.Running) => $"{Named(move)} runs on {at}.",
-        (_, GuestStatus.Stopped) => $"{Named(move)} is on {at} and is stopped. It is started after the restart of {node}.",
+        (_, GuestStatus.Stopped) => $"{Named(move)} is on {at} and is stopped. It is started after the reboot of {node}.",
         _ => $"{Named(move)} is on {at}.",
     };
 

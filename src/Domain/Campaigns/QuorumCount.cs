@@ -136,7 +136,7 @@ public sealed record QuorumCount(int Expected, int Online)
 
     private static string NobodySays(ClusterPicture picture, DateTimeOffset now) => picture.Awaited(now) ?? Cut(picture, now) switch
     {
-        [] => "No host has reported lately that it has quorum.",
+        [] => "No node has reported lately that it has quorum.",
         [var one] => $"{one} reports to have no quorum.",
         var several => $"{several.Listed()} report to have no quorum.",
     };

@@ -26,7 +26,7 @@ public static class ReleaseMoves
         var releases = picture.Nodes.GroupBy(node => node.PveRelease).OrderByDescending(hosts => hosts.Key)
             .Select(hosts =>
                 $"{(hosts.Key is null ? "not known" : $"{hosts.Key}")} on {hosts.Select(node => node.Node).ToArray().Listed()}");
-        return $"This cluster has different releases of Proxmox VE: {string.Join("; ", releases)}. No guest moves to an older release.";
+        return $"This cluster has different releases of Proxmox VE: {string.Join("; ", releases)}. No guest migrates to an older release.";
     }
 
     /// <summary>Says what is against a move: <c>never</c> for an older release, <c>wait</c> for an unknown one. Else null.</summary>
@@ -84,7 +84,7 @@ public static class ReleaseMoves
         {
             if (AgainstHa(guest, node, picture, isUpgraded: false) is { } against)
             {
-                return [Wait($"HA could move {guest.Vmid} {guest.Name} to an older release: {against.Reason}. Move or stop it first.")];
+                return [Wait($"HA could migrate {guest.Vmid} {guest.Name} to an older release: {against.Reason}. Migrate or stop it first.")];
             }
         }
 
@@ -146,12 +146,12 @@ public static class ReleaseMoves
         {
             var isKeptStopped = seen.HaState is "stopped" or "disabled" or "error";
             return !isKeptStopped && MayBeInMaintenance(campaign, node, at)
-                ? Wait($"HA is still moving {named} away, and {newer.Reason}. If it does not leave, {cure}")
+                ? Wait($"HA is still migrating {named} away, and {newer.Reason}. If it does not leave, {cure}")
                 : null;
         }
 
         return Against(picture, at.Node, node.Node) is { } against
-            ? new(UpgradeGate, GateVerdict.Wait, $"HA would move {named} back, but {against.Reason}. Upgrade {node.Node}, or {cure}")
+            ? new(UpgradeGate, GateVerdict.Wait, $"HA would migrate {named} back, but {against.Reason}. Upgrade {node.Node}, or {cure}")
             : null;
     }
 

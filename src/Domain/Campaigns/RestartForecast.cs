@@ -48,19 +48,19 @@ public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<strin
     {
         if (order.ByHand)
         {
-            return new(RestartOutlook.Expected, ["by hand"], "You upgrade and restart it");
+            return new(RestartOutlook.Expected, ["by hand"], "You upgrade and reboot it");
         }
 
         if (order.Mode is PatchMode.DryRun || order.Reboot is RebootPolicy.Never)
         {
             return order.MayStopCeph()
-                ? Said(RestartOutlook.None, "No restart", ["Ceph's daemons restart one by one if they run old code"])
-                : new(RestartOutlook.None, [], "No restart");
+                ? Said(RestartOutlook.None, "No reboot", ["Ceph's daemons restart one by one if they run an outdated version"])
+                : new(RestartOutlook.None, [], "No reboot");
         }
 
         if (plan.Gates.Any(gate => gate is { Name: "votes", Verdict: GateVerdict.Never }))
         {
-            return Said(RestartOutlook.None, "No restart", ["the cluster would lose quorum"]);
+            return Said(RestartOutlook.None, "No reboot", ["the cluster would lose quorum"]);
         }
 
         var reasons = packages.Select(package => ReasonOf(package, seen)).OfType<string>().Distinct().ToList();
@@ -79,33 +79,33 @@ public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<strin
 
         if (order.Reboot is RebootPolicy.Always && reasons is [])
         {
-            reasons.Add("every host is to restart");
+            reasons.Add("every node is to reboot");
         }
 
         if (reasons is not [])
         {
-            return Said(RestartOutlook.Expected, "Restart expected", reasons);
+            return Said(RestartOutlook.Expected, "Reboot expected", reasons);
         }
 
         if (plan.RebootRequired is null)
         {
-            return Said(RestartOutlook.Unknown, "Restart not known", ["the host has not said whether it needs one"]);
+            return Said(RestartOutlook.Unknown, "Reboot not known", ["the node has not said whether it needs one"]);
         }
 
         if (!areAllKnown)
         {
-            return Said(RestartOutlook.Unknown, "Restart not known", ["check the host for updates first"]);
+            return Said(RestartOutlook.Unknown, "Reboot not known", ["check the node for updates first"]);
         }
 
         string[] daemons = restartsCeph ? ["Ceph's daemons restart one by one"] : [];
         if (packages.Any(package => package.StartsWith("lib", StringComparison.Ordinal)))
         {
-            return Said(RestartOutlook.Possible, "Restart possible", ["if QEMU or LXC use an updated library", .. daemons]);
+            return Said(RestartOutlook.Possible, "Reboot possible", ["if QEMU or LXC use an updated library", .. daemons]);
         }
 
         return restartsCeph
-            ? Said(RestartOutlook.NotExpected, "No restart expected", daemons)
-            : new(RestartOutlook.NotExpected, [], "No restart expected");
+            ? Said(RestartOutlook.NotExpected, "No reboot expected", daemons)
+            : new(RestartOutlook.NotExpected, [], "No reboot expected");
     }
 
     private static RestartForecast Said(RestartOutlook outlook, string words, IReadOnlyList<string> reasons) =>

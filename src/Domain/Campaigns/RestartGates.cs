@@ -63,8 +63,8 @@ public static class RestartGates
     /// <summary>The condition that no other host of the cluster is being restarted.</summary>
     /// <param name="other">As <see cref="Other"/> says.</param>
     public static GateResult Others(OperationRecord? other) => other is null
-        ? new("restarts", GateVerdict.Pass, "No other host is being restarted.")
-        : new("restarts", GateVerdict.Wait, $"{other.Node} is being restarted (operation {other.Id}).");
+        ? new("restarts", GateVerdict.Pass, "No other node is being rebooted.")
+        : new("restarts", GateVerdict.Wait, $"{other.Node} is being rebooted (operation {other.Id}).");
 
     /// <summary>The same condition while a campaign restarts daemons of Ceph, which is healthy between two; else null.</summary>
     /// <param name="campaign">The cluster's last campaign.</param>
@@ -83,7 +83,7 @@ public static class RestartGates
         Refusal(restart.Vmid is null ? restart.Node.Value : restart.Name, gates);
 
     /// <summary>What a restart in a batch waits for, to follow the words "waiting for".</summary>
-    public static string WaitsFor(IReadOnlyList<GateResult> gates) => $"the conditions of its restart: {gates.Reasons().TrimEnd('.')}";
+    public static string WaitsFor(IReadOnlyList<GateResult> gates) => $"the conditions of its reboot: {gates.Reasons().TrimEnd('.')}";
 
     /// <summary>A restart as it is queued when it has conditions: it is not sent before they were looked at in its turn.</summary>
     public static OutboxEntry Held(OutboxEntry restart, DateTimeOffset now)
@@ -112,6 +112,6 @@ public static class RestartGates
     }
 
     private static Refusal? Refusal(string name, IReadOnlyList<GateResult> gates) => gates.Hold() ? null
-        : new(NotReady, $"{name} is not restarted: {gates.Reasons()} "
+        : new(NotReady, $"{name} is not rebooted: {gates.Reasons()} "
             + "Try again when that is so no more; whoever may force it says \"force\": true.");
 }

@@ -35,7 +35,7 @@ public static class RewoundCampaigns
             return isEnding ? campaign : CampaignMachine.Abort(campaign, Server, now).Value! with { Reason = Reason };
         }
 
-        const string Note = "Other agents undo these by themselves. Migrated guests stay where they are, unless HA moves them back.";
+        const string Note = "Other agents undo these by themselves. Migrated guests stay where they are, unless HA migrates them back.";
         return CampaignEnding.End(campaign with { Reason = Reason }, now, Note);
     }
 }

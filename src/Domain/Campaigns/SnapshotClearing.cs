@@ -69,16 +69,16 @@ public static class SnapshotClearing
         var named = Wording.FirstOf(guests, 10);
         if (areRemoved)
         {
-            return $"NannyOrleans removes its snapshots of {named} just before the move, if the host restarts. "
-                + "Those updates can then no longer be undone.";
+            return $"NannyOrleans removes its snapshots of {named} just before the migration, if the node reboots. "
+                + "Those updates can then no longer be rolled back.";
         }
 
-        return $"Only snapshots of NannyOrleans keep {named} from moving.";
+        return $"Only snapshots of NannyOrleans keep {named} from migrating.";
     }
 
     /// <summary>The offer of a plan, as the label of a button.</summary>
     public static string Offer(int guests) =>
-        guests is 1 ? "Remove the snapshots of this guest, and move it" : $"Remove the snapshots of these {guests} guests, and move them";
+        guests is 1 ? "Remove the snapshots of this guest, and migrate it" : $"Remove the snapshots of these {guests} guests, and migrate them";
 
     /// <summary>The order by which the ways of a node's guests are decided. It counts on a removal only while that is to come.</summary>
     internal static CampaignOrder OrderAt(this CampaignState campaign, NodeName node)
@@ -110,15 +110,15 @@ public static class SnapshotClearing
         var watch = picture.Watches![vmid];
         if (watch is { IsWorse: true })
         {
-            return "it is worse since an update";
+            return "it has been unhealthy since an update";
         }
 
         if (IsForFailure(route.Snapshots, picture.OpenFailures))
         {
-            return "one is the way back from an update that has failed or was cancelled";
+            return "one is the restore point for an update that has failed or was cancelled";
         }
 
-        return watch is null || AreProbesSoon(watch, now) ? null : "its last update still waits for the second round of probes";
+        return watch is null || AreProbesSoon(watch, now) ? null : "its last update still waits for the second health check";
     }
 
     /// <summary>Asks for the removal; null when no guest needs one.</summary>
@@ -139,7 +139,7 @@ public static class SnapshotClearing
 
         CampaignWork[] work = [.. moves.Select(move => new CampaignWork(next(), NodeWork.RemoveSnapshots, node.Node) { Vmid = move.Vmid })];
         var named = moves.Select(move => $"{move.Vmid} {move.Name}").ToArray().Listed();
-        return CampaignSteps.Ask(campaign, node, NodeStep.Ready, work, $"Removing the snapshots that keep {named} from moving.", now);
+        return CampaignSteps.Ask(campaign, node, NodeStep.Ready, work, $"Removing the snapshots that keep {named} from migrating.", now);
     }
 
     /// <summary>Goes back to the conditions once each removal has ended or is overdue.</summary>

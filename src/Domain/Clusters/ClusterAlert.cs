@@ -48,7 +48,7 @@ public sealed record ClusterAlert(AlertLevel Level, string Code, string Text)
         foreach (var guests in byClaimants)
         {
             var claim = NumberClaims.Sentence([.. guests.Select(guest => guest.Vmid).Order()], guests.First().ClaimedBy!);
-            var text = $"{claim}: guests with the same number are not updated, restarted or rolled back";
+            var text = $"{claim}: guests with the same number are not updated, rebooted or rolled back";
             yield return new(AlertLevel.Error, NumberClaims.Code, text) { About = guests.Key };
         }
 

@@ -240,7 +240,7 @@ public sealed record ClusterIndex
     {
         if (Stored.Nodes.All(member => member.Node != node))
         {
-            return new Refusal("unknown-node", $"There is no host {node} in this cluster.");
+            return new Refusal("unknown-node", $"There is no node {node} in this cluster.");
         }
 
         if (change.Agent is not null)

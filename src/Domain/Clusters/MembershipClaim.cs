@@ -19,14 +19,14 @@ public sealed record MembershipClaim(NodeName Node, string DeviceCode, string? P
         var key = Read(Key);
         if (known is null)
         {
-            return key is null ? new(Membership.KeyRequired, "No host of this cluster is known yet. The first host must send the key with which the others prove their membership.") : null;
+            return key is null ? new(Membership.KeyRequired, "No node of this cluster is known yet. The first node must send the key with which the others prove their membership.") : null;
         }
 
         var expected = Convert.FromBase64String(known);
         var proven = key is not null && CryptographicOperations.FixedTimeEquals(key, expected);
         return proven || (Read(Proof) is { } proof && CryptographicOperations.FixedTimeEquals(proof, Membership.Proof(expected, DeviceCode, cluster, Node)))
             ? null
-            : new(Membership.Unproven, $"This host did not prove that it is a member of cluster {cluster}: its /etc/pve/priv/pve-root-ca.key is not the one of the hosts that are registered.");
+            : new(Membership.Unproven, $"This node did not prove that it is a member of cluster {cluster}: its /etc/pve/priv/pve-root-ca.key is not the one of the nodes that are registered.");
     }
 
     private static byte[]? Read(string? text)

@@ -37,7 +37,7 @@ public sealed record NumberClaims(IReadOnlyList<DisputedNumber> Disputed, IReadO
             return null;
         }
 
-        var cure = "Give one of the guests another number. Or register the host that is not in the cluster as a standalone host.";
+        var cure = "Give one of the guests another number. Or register the node that is not in the cluster as a standalone node.";
         return new(Code, $"{Sentence([vmid], claimedBy)}. Nothing is done with this number: it could reach the wrong guest. {cure}");
     }
 

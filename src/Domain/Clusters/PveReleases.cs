@@ -44,6 +44,6 @@ public static class PveReleases
     public static string Sentence(IReadOnlyList<ReleaseHosts> releases)
     {
         var parts = releases.Select(part => $"Proxmox VE {part.Release} on {string.Join(", ", part.Hosts)}");
-        return $"The hosts run different releases: {string.Join("; ", parts)}. Guests can't move back to an older release";
+        return $"The nodes run different releases: {string.Join("; ", parts)}. Guests can't migrate back to an older release";
     }
 }

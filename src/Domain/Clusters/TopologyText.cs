@@ -11,7 +11,7 @@ public static class TopologyText
     {
         if (topology is { Clusters.Count: 0, Standalone.Count: 0 })
         {
-            return "No clusters yet: register an agent on a Proxmox VE host.\n";
+            return "No clusters yet: register an agent on a Proxmox VE node.\n";
         }
 
         var text = new StringBuilder();

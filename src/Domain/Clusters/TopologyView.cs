@@ -233,10 +233,10 @@ public static class TopologyView
         var without = said.Where(one => !one.Quorate).Select(one => one.Node.Value).ToArray();
         return (said.Length, without.Length) switch
         {
-            (0, _) => (null, "quorum unknown: no connected host has reported it lately"),
+            (0, _) => (null, "quorum unknown: no connected node has reported it lately"),
             (_, 0) => (true, null),
             var (all, no) when all == no => (false, "no quorum"),
-            _ => (null, $"quorum unknown: {string.Join(", ", without)} report no quorum, but other hosts have it"),
+            _ => (null, $"quorum unknown: {string.Join(", ", without)} report no quorum, but other nodes have it"),
         };
     }
 

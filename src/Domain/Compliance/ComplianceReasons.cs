@@ -131,7 +131,7 @@ internal static class ComplianceReasons
     {
         FindingState.Held => "The fix is held.",
         FindingState.LeftOver => "Its package is from an earlier release and gets no updates. Remove or replace it.",
-        FindingState.OldCode => "The fix is installed, but old code runs.",
+        FindingState.OldCode => "The fix is installed, but outdated libraries are in use.",
         _ => "The fix can be installed.",
     };
 

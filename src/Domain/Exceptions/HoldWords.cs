@@ -8,7 +8,7 @@ namespace NannyOrleans.Domain.Exceptions;
 public static class HoldWords
 {
     private const string ByCheck = "until a newer version appears";
-    private const string ByPerson = "until a person releases it";
+    private const string ByPerson = "until a user releases it";
 
     /// <summary>The words for a hold, with days in UTC; null for a person's hold.</summary>
     public static string? Of(ExceptionRecord hold) => PackageExceptions.FindCause(hold) is { } cause

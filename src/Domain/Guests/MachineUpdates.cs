@@ -1,3 +1,5 @@
+using NannyOrleans.Domain.UpdateSourceKinds;
+
 namespace NannyOrleans.Domain.Guests;
 
 /// <summary>What is known of one machine's updates, source by source.</summary>
@@ -39,6 +41,13 @@ public sealed record MachineUpdates(PatchState? Patches, IReadOnlyList<PatchStat
         }
 
         return OtherSources.Sum(figure);
+    }
+
+    /// <summary>Lists the other sources that have updates; null if there are none, or one of them can't be installed.</summary>
+    public string[]? ListInstallableSources(bool allowsCommands)
+    {
+        string[] pending = [.. (OtherSources ?? []).Where(summary => summary.Pending > 0).Select(summary => summary.Source)];
+        return pending is [] || (!allowsCommands && pending.Any(source => UpdateSourceKind.Of(source).NeedsCommands)) ? null : pending;
     }
 
     /// <summary>Why the updates of a source beside packages are not known; null when those of all are.</summary>

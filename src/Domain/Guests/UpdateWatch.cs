@@ -77,6 +77,6 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
             return new(StillWorse, $"{name} fails its health checks since an earlier run. Fix it, or accept its state on its page.");
         }
 
-        return new(StillWorse, $"{name} is worse since update {Update}. Fix it, roll it back, or accept its state on its page.");
+        return new(StillWorse, $"{name} has been unhealthy since update {Update}. Fix it, roll it back, or accept its state on its page.");
     }
 }

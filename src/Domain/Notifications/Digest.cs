@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Notifications;
@@ -32,7 +33,7 @@ public static class Digest
             .Where(install => install.AsKnownTo(machines[install.Machine]).Trouble is null).Select(install => install.Name).ToArray();
         ReportLine[] outside = byHand is [] ? [] : [ReportLines.Create(ReportTopic.Updated, byHand, "Outside of a schedule.")];
         ReportLine[] events = [.. reported.Concat(outside).OrderBy(line => line.Topic)];
-        var named = events.Select(line => line.AgentId).OfType<string>().ToHashSet();
+        var named = events.Where(line => line.AgentId is not null).ToLookup(line => line.AgentId!, line => line.Topic);
         var listed = alerts.Where(alert => IsListed(alert, named)).ToArray();
         var late = OverdueLines(machines, open, now).ToArray();
         var updatable = machines.Values.Where(machine => machine is { IsUnsupported: false, IsIgnored: false }).ToArray();
@@ -67,10 +68,11 @@ public static class Digest
     private static string Some(string[] names, string between = ", ") => Wording.FirstOf(names, 5, between);
 
     // The report has the runs and their failures. An approval that is over needs no answer.
-    private static bool IsListed(Alert alert, HashSet<string> reported) => alert switch
+    private static bool IsListed(Alert alert, ILookup<string, ReportTopic> reported) => alert switch
     {
         { Muted: not null } or { Kind: "schedule-ran" } or { Kind: "approval", EndedAt: not null } => false,
-        { Kind: AlertKind.PatchFailed or "task-failed", Machine: { } machine } => !reported.Contains(machine),
+        { Kind: AlertKind.PatchFailed or "task-failed", Machine: { } machine } =>
+            !reported[machine].Any(topic => topic is not ReportTopic.Repaired || alert.EndedAt is not null || JobCode.IsUndone(alert.Code)),
         _ => !KindsWithOwnLines.Contains(alert.Kind),
     };
 

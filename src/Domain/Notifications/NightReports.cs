@@ -50,10 +50,14 @@ public sealed class NightReports(
         // No alert is lost if the report has no line for it, as for a guest that a rolling update has failed on.
         var named = report.Lines.Select(line => line.AgentId).OfType<string>().ToHashSet();
         var others = alerts.Where(alert => alert.Machine is { } machine ? !named.Contains(machine) : IsUnlistedMiss(alert)).ToArray();
-        var title = others is [var first, ..] && !report.NeedsAttention ? first.Text : report.Title;
+        if (others is [var first, ..] && !report.NeedsAttention)
+        {
+            report = report with { Title = first.Text };
+        }
+
         var severity = report.Lines is [{ Topic: ReportTopic.Down }, ..] ? AlertLevel.Error : alerts.Max(alert => alert.Severity);
         string[] lines = [.. report.Lines.Select(line => line.Format()), .. others.Select(alert => alert.Text)];
-        return new(id, severity, Message.Line(title, Message.LongestTitle), lines, report.Page, alerts) { Report = report };
+        return new(id, severity, Message.Line(report.Title, Message.LongestTitle), lines, report.Page, alerts) { Report = report };
 
         bool IsUnlistedMiss(Alert alert) =>
             alert.Kind is "schedule-missed" && !night.Runs.Any(run => run.Reason is not null && IsNamedIn(alert, run));

@@ -44,7 +44,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         "If the server has new signing keys, register the host again. Otherwise check that the host reaches this server.",
         FailureHelp.RunChecks);
     private static readonly FailureAdvice OddHost = new(
-        "is on a host or in a cluster that has a problem", "Check its cluster first: pvecm status.", FailureHelp.RunChecks);
+        "is on a node or in a cluster that has a problem", "Check its cluster first: pvecm status.", FailureHelp.RunChecks);
     private static readonly FailureAdvice Unreadable = new(
         "ran all or part of the task, but its result can't be read", "Check it for updates to see what is left.", FailureHelp.CheckAgain);
     private static readonly FailureAdvice Conflict = new(
@@ -161,7 +161,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["command-failed"] = Other,
         ["timeout"] = new("took too long", "Allow more time, and check its console.", FailureHelp.RunChecks)
         {
-            Note = "The task ran longer than `timeout_seconds`, or a restarted machine did not come back in time.",
+            Note = "The task ran longer than `timeout_seconds`, or a rebooted machine did not come back in time.",
         },
         ["container-not-running"] = new("is stopped", "Start it, or choose \"Start stopped containers for the update\".")
         {
@@ -175,13 +175,13 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["template"] = new("is a template, and templates are never updated", "Nothing has to be done."),
         ["replaced"] = new("is a spare guest that is left over from a restore", "Delete it in Proxmox VE.")
         {
-            Note = "It is the old guest, or a copy that failed its probes. To use it instead, stop the other guest, start this one, and "
+            Note = "It is the old guest, or a copy that failed its health checks. To use it instead, stop the other guest, start this one, and "
                 + "remove its tag `nanny-spare-of-N`.",
         },
         ["number-disputed"] = new("has the same number as a guest on another host",
-            "Give one of them another number. Or register the host that is not in the cluster as a standalone host.")
+            "Give one of them another number. Or register the node that is not in the cluster as a standalone node.")
         {
-            Note = "Both hosts have the same cluster id.",
+            Note = "Both nodes have the same cluster id.",
         },
         ["unknown-family"] = NotKnown,
         ["unsupported-system"] = NotKnown,
@@ -214,17 +214,17 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["no-quorum"] = OddHost,
         ["node-unavailable"] = OddHost,
         ["state-unknown"] = OddHost,
-        ["cluster-not-ready"] = new("can't restart now without harm to its cluster or guests", "The failed checks say what to wait for.")
+        ["cluster-not-ready"] = new("can't reboot now without harm to its cluster or guests", "The failed checks say what to wait for.")
         {
-            Note = "A restart would harm quorum, HA or Ceph, or interrupt a Backup Server. `gates` has the conditions.",
+            Note = "A reboot would harm quorum, HA or Ceph, or interrupt a Backup Server. `gates` has the conditions.",
         },
         ["script-refused"] = NoScript,
         ["script-unavailable"] = NoScript with { Note = "The host could not download the script." },
         ["never-ran"] = Cut with { Note = "The agent stopped just before it would have started the task." },
         ["not-started"] = Cut with { Note = "The task could not be started; the message says why." },
-        ["host-restarted"] = Cut with { Note = "Its host restarted while the task ran." },
+        ["host-restarted"] = Cut with { Note = "Its host rebooted while the task ran." },
         ["interrupted"] = Cut,
-        ["no-protection"] = new("was not updated: a snapshot, backup or probe was not possible",
+        ["no-protection"] = new("was not updated: a snapshot, backup or health check was not possible",
             "On its page, choose a backup or an update without protection. Or remove the cause: nannyctl diagnose shows how."),
         ["commands-not-allowed"] = new("was not updated: commands are not allowed in it",
             "Allow commands in its guest settings, and set update_commands: true in the agent's configuration.")
@@ -235,6 +235,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         {
             Note = "The Proxmox VE tags `nanny-ignore` and `nanny-report-only` also restrict the policy.",
         },
+        ["age-unknown"] = new("has an application whose newest version is unknown, so it never reaches the minimum age",
+            "Give the application a repository, or set this guest's minimum age to 0."),
         ["too-new"] = new("has no image or application update that has reached the minimum age", "A later run installs it.")
         {
             Note = "The guest setting for that is `minimum_age_days`.",
@@ -327,16 +329,16 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         {
             Note = "The other Compose projects keep their updates.",
         },
-        ["probe-failed"] = new("is worse after its update, and was not rolled back",
+        ["probe-failed"] = new("failed its health checks after its update, and was not rolled back",
             "Fix it, or open its page to roll it back or accept its state. Until then schedules skip it.",
             FailureHelp.CheckAgain)
         {
             Note = "In a terminal, the choices are `nannyctl rollback` and `nannyctl accept`.",
         },
-        ["still-worse"] = new("was skipped, because it is still worse since an earlier update",
+        ["still-worse"] = new("was skipped, because it is still unhealthy since an earlier update",
             "Fix it, or open its page to roll it back or accept its state.", FailureHelp.CheckAgain),
-        ["worse-after-restart"] = new("is worse than before its restart",
-            "Fix what the probes found. If an update is the cause, its page offers the snapshot from before.", FailureHelp.RunChecks),
+        ["worse-after-restart"] = new("failed its health checks after its reboot",
+            "Fix what the health checks found. If an update is the cause, its page offers the snapshot from before.", FailureHelp.RunChecks),
         ["worse-after-run"] = new("fails its health checks since a run changed other guests",
             "Fix or roll back the guests that it depends on first. Its own rollback would not help.",
             FailureHelp.CheckAgain)
@@ -345,11 +347,11 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         },
         ["provider-failing"] = new("was skipped, because a guest that it depends on is failing",
             "Fix that guest. The next run tries again."),
-        ["restart-postponed"] = new("was not restarted this time", "Nothing has to be done. The next run of its schedule tries again.")
+        ["restart-postponed"] = new("was not rebooted this time", "Nothing has to be done. The next run of its schedule tries again.")
         {
             Note = "For example, a job runs there.",
         },
-        ["restart-needs-person"] = new("can't be restarted without a person", "Restart it yourself. The message says what it needs.")
+        ["restart-needs-person"] = new("can't be rebooted without a user", "Reboot it yourself. The message says what it needs.")
         {
             Note = "Something in it would not come back by itself.",
         },
@@ -370,9 +372,9 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         ["invalid-job"] = new("has an agent that is too old for this task", "Upgrade the agent."),
         ["unsupported-job"] = new("has an agent that is too old for this task", "Upgrade the agent."),
         ["would-lose-quorum"] = new(
-            "can't restart a host without losing quorum", "Choose \"update it and do not restart it\", or add a quorum device.")
+            "can't reboot a node without losing quorum", "Choose \"update it and do not reboot it\", or add a quorum device.")
         {
-            Note = "In the API, the choice without a restart is `without_quorum: patch-only`.",
+            Note = "In the API, the choice without a reboot is `without_quorum: patch-only`.",
         },
         ["outbox-full"] = new("is on a host that has 1,000 waiting tasks", "Check that its agent runs: systemctl status nannyagent."),
     };
@@ -391,9 +393,9 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
     public static FailureAdvice For(Refusal failure)
     {
         var advice = Of(failure.Code);
-        if (failure.Code is JobCode.RolledBack && failure.Message.EndsWith(Evidence.Cleared, StringComparison.Ordinal))
+        if (failure.Code is JobCode.RolledBack && RollbackText.IsCleared(failure.Message))
         {
-            return advice with { Cure = "Find out why the probes fail. Then install the update again." };
+            return advice with { Cure = "Find out why the health checks fail. Then install the update again." };
         }
 
         if (UpgradeRepairs.IsNamedIn(failure))

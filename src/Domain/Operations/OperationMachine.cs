@@ -201,7 +201,7 @@ public static class OperationMachine
     private static Refusal? VerdictOfCopy(RehearsalReport? rehearsal, PatchFindings found) => rehearsal switch
     {
         { Failed: [_, ..] } =>
-            new(JobCode.RehearsalFailed, $"The copy is worse after the update: {CheckText.Summarize(rehearsal.Failed)}."),
+            new(JobCode.RehearsalFailed, $"The copy failed its health checks after the update: {CheckText.Summarize(rehearsal.Failed)}."),
         null when found is not { Packages: [], Removed: [] } => new(JobCode.NoCopy, "The agent does not say that it has tried a copy."),
         _ => null,
     };
@@ -224,7 +224,7 @@ public static class OperationMachine
     public static OperationRecord GiveUp(OperationRecord operation, TimeSpan waited, DateTimeOffset now) => operation.Status.IsFinal() ? operation : operation with
     {
         Status = OperationStatus.Failed,
-        Failure = new(Timeout, $"{NoAnswer} {(long)waited.TotalSeconds} s: {(operation.Vmid is null ? "the machine" : "its host")} may be down, unreachable, or still restarting. A later answer of its agent is shown here."),
+        Failure = new(Timeout, $"{NoAnswer} {(long)waited.TotalSeconds} s: {(operation.Vmid is null ? "the machine" : "its host")} may be down, unreachable, or still rebooting. A later answer of its agent is shown here."),
         WaitingFor = null,
         CompletedAt = now,
         ReportedAt = now,

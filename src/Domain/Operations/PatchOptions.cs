@@ -15,7 +15,7 @@ public record PatchOptions
     [
         ("autoremove", "Remove unused packages (autoremove)", options => options.Autoremove),
         ("start_stopped", "Start stopped containers for the update", options => options.StartStopped),
-        ("restart_services", "Restart services that run old code (not on hosts)", options => options.RestartServices),
+        ("restart_services", "Restart services that use outdated libraries (not on hosts)", options => options.RestartServices),
     ];
 
     /// <summary>The source of the updates, by its name.</summary>

@@ -25,7 +25,7 @@ public static class ServiceRestarts
         return new(
             OnHost,
             $"{name} is a Proxmox VE host. A restart of its services can fence it or stop its guests. "
-            + "Restart the host, or run a rolling update.");
+            + "Reboot the node, or run a rolling update.");
     }
 
     /// <summary>Says that an installation did not restart services as it was asked to, and why; null otherwise.</summary>
@@ -39,7 +39,7 @@ public static class ServiceRestarts
         // In a schedule or a rolling update the option is meant for the guests.
         if (installation is { IsOfHost: true, RestartServices: true, Origin: OperationOrigin.Person })
         {
-            return "Services were not restarted: this is a Proxmox VE host. Restart the host if it runs old code.";
+            return "Services were not restarted: this is a Proxmox VE host. Reboot the host if it uses outdated libraries.";
         }
 
         if (installation.ServiceOrder is null || installation.Findings.ServicesRestarted is not null)
@@ -48,7 +48,7 @@ public static class ServiceRestarts
         }
 
         return "Services were not restarted: the agent is too old for that, or the script does not do it. "
-            + "Upgrade the agent, or restart the machine.";
+            + "Upgrade the agent, or reboot the machine.";
     }
 
     /// <summary>The failure of a restart of services after which probes fail; null when none does.</summary>
@@ -64,7 +64,7 @@ public static class ServiceRestarts
             return new(ServiceFailed, ofServices);
         }
 
-        var message = $"Its services were restarted. Worse after the restart: {CheckText.Summarize(failed)}.";
+        var message = $"Its services were restarted. Health checks failed after the restart: {CheckText.Summarize(failed)}.";
         return new(JobCode.WorseAfterRestart, message);
     }
 }

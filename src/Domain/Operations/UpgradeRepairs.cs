@@ -7,7 +7,7 @@ namespace NannyOrleans.Domain.Operations;
 public static class UpgradeRepairs
 {
     /// <summary>The name of the choice.</summary>
-    public const string Choice = "Keep it if it is worse";
+    public const string Choice = "Keep it if it is unhealthy";
 
     /// <summary>The advice after an upgrade that was rolled back.</summary>
     public const string TryAgain = $"Remove the cause, or choose \"{Choice}\" and repair it after the upgrade. "

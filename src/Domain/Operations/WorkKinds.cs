@@ -35,14 +35,14 @@ public static class WorkKinds
                 "Could not restart services of")),
         [WorkKind.Restart] = new(
             WorkType.Restart, Traits.Changes | Traits.TakesTurns | Traits.InLedger,
-            new("Restart", "Restarting", "Restarting", "Restarted", "Could not restart")),
+            new("Reboot", "Rebooting", "Rebooting", "Rebooted", "Could not reboot")),
         [WorkKind.Rollback] = new(
             WorkType.Rollback, Traits.Changes | Traits.InLedger,
             new("Rollback", "Rolling back", "Rolling back", "Rolled back", "Could not roll back")),
         [WorkKind.Revert] = new(
             WorkType.Update, Traits.Changes | Traits.InLedger,
             new("Revert", "Reverting an update", "Reverting an update of", "Reverted an update of", "Could not revert the update of")),
-        [WorkKind.Probe] = new(WorkType.Update, Traits.InLedger, new("Probes", "Probing", "Probing", "Probed", "Could not probe")),
+        [WorkKind.Probe] = new(WorkType.Update, Traits.InLedger, new("Health checks", "Probing", "Probing", "Checked", "Could not check")),
         [WorkKind.Acceptance] = new(
             WorkType.Update, Traits.InLedger, new("Acceptance", "Accepting", "Accepting", "Accepted", "Could not accept")),
         [WorkKind.ProtectionStep] = new(WorkType.Update, Traits.None, WorkWords.OfStep("Step of a protected update")),

@@ -14,7 +14,7 @@ namespace NannyOrleans.Domain.Protections;
 public static class FollowUpProbes
 {
     /// <summary>The refusal of what only a machine that is worse can have.</summary>
-    public static readonly Refusal NotWorse = new("not-worse", "No update has left this machine worse, so nothing was done.");
+    public static readonly Refusal NotWorse = new("not-worse", "No update has left this machine unhealthy, so nothing was done.");
 
     /// <summary>The requester of the work that follows an update by itself.</summary>
     public const string Automatic = "(after an update)";
@@ -95,7 +95,7 @@ public static class FollowUpProbes
             {
                 Follows = watch.Update,
                 Origin = person is null ? OperationOrigin.Automatic : OperationOrigin.Person,
-                Reason = $"Probes after update {watch.Update}",
+                Reason = $"Health checks after update {watch.Update}",
             },
             Around = target.Machine?.Vm is { } vm ? new(vm.Cluster, vm.Node, vm.Vmid) : null,
         };

@@ -34,7 +34,7 @@ public static class PointRemovals
 
         if (option.IsLastGood || option.Point.Kept)
         {
-            return new(StillNeeded, $"{guest.Name} is worse since an update, and this is its last good state. "
+            return new(StillNeeded, $"{guest.Name} has been unhealthy since an update, and this is its last good state. "
                 + "Fix it, roll it back, or accept its state first.");
         }
 
@@ -61,7 +61,7 @@ public static class PointRemovals
         }
 
         var hasOlder = all.Any(other => other.Point.At < option.Point.At);
-        var effect = hasOlder ? "can then be undone only with an older restore point" : "can then no longer be undone";
+        var effect = hasOlder ? "can then be rolled back only with an older restore point" : "can then no longer be rolled back";
         var warning = $"{guest.Name} can never go back to this state again. {what} {effect}.";
         var isSnapshot = RestorePoint.UpdateOf(option.Point.Name) is not null;
         return isSnapshot && guest.Seen.SnapshotWarning is { } more ? $"{warning} {more}" : warning;

@@ -130,8 +130,8 @@ public static class ProtectionGaps
         if (hasCommand && updated.Node.Means is { Protects: true, RunsCommands: false })
         {
             var node = NameOf(updated.Node);
-            var repair = $"Set custom_scripts: true in the agent's configuration on {node}, or remove that probe.";
-            return new($"a probe runs a command, which the agent of {node} does not allow", [], [repair]) { AlwaysStops = true };
+            var repair = $"Set custom_scripts: true in the agent's configuration on {node}, or remove that health check.";
+            return new($"a health check runs a command, which the agent of {node} does not allow", [], [repair]) { AlwaysStops = true };
         }
 
         if (!policy.Saves())

@@ -179,7 +179,7 @@ public static class ProtectionScopes
 
     /// <summary>Why a required protection is refused for a host, or for a machine that is in no known VM.</summary>
     public static Refusal NoGuest(string name) =>
-        new(JobCode.NoProtection, $"{name} is not a guest, so it has no snapshots. With if-possible it is probed.");
+        new(JobCode.NoProtection, $"{name} is not a guest, so it has no snapshots. With if-possible it is checked.");
 
     /// <summary>The health checks around a reboot; null for a node with an older agent, and for a VM in which none may run.</summary>
     public static ProtectionOrder? OfRestart(

@@ -32,6 +32,6 @@ public static class ProtectionSums
     }
 
     private static string Cure(int count) =>
-        $"Together with the probes of its other scope, a guest would have {count}, and each update would be refused. "
+        $"Together with the health checks of its other scope, a guest would have {count}, and each update would be refused. "
         + $"The limit is {Protection.MaxProbes}.";
 }

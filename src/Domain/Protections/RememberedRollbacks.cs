@@ -106,7 +106,7 @@ public static class RememberedRollbacks
             return null;
         }
 
-        var what = rollback.StayedWorse ? "left its guest worse" : "rolled its guest back";
+        var what = rollback.StayedWorse ? "left its guest unhealthy" : "rolled its guest back";
         var hold = new ExceptionRecord
         {
             Id = undone.Hold,

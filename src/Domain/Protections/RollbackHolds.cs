@@ -170,7 +170,7 @@ public static class RollbackHolds
             return null;
         }
 
-        var reason = isUndone ? $"Update {undone[^1].Id} was rolled back" : $"Update {undone[^1].Id} has made the machine worse";
+        var reason = isUndone ? $"Update {undone[^1].Id} was rolled back" : $"Update {undone[^1].Id} has made the machine unhealthy";
         if (undone.Any(update => UpdateSourceKind.Of(update.Source).NeedsCommands))
         {
             reason += $". {OfApplications}";

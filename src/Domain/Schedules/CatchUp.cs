@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -14,7 +15,7 @@ public static class CatchUp
     public static Period? FindWindow(ScheduleRun run)
     {
         var schedule = run.Schedule;
-        if (run.IsExtra || schedule.Campaign is null || run.Reason?.Code is not ("missed" or "not-approved" or "frozen"))
+        if (run.IsExtra || schedule.Campaign is null || !WasMissed(run))
         {
             return null;
         }
@@ -43,4 +44,15 @@ public static class CatchUp
         ApprovalLead = schedule.ApprovalLead ?? ApprovalLead,
         Campaign = schedule.Campaign! with { Guests = GuestsFirst.None, GuestTag = null },
     };
+
+    private static bool WasMissed(ScheduleRun run)
+    {
+        if (run.Reason is { } reason)
+        {
+            return reason.Code is "missed" or "not-approved" or "frozen";
+        }
+
+        return run.Targets.All(node => node.Status is TargetStatus.Skipped)
+            && run.Targets.Any(node => node.Reason?.Code is JobCode.TooLate or "agent-offline" or "frozen");
+    }
 }

@@ -91,7 +91,7 @@ public static class OneTime
     public static string WhyNotStarted(ScheduleRun run)
     {
         var reason = run.Reason ?? run.Targets.Select(host => host.Reason).OfType<Refusal>().FirstOrDefault();
-        return reason?.Message ?? "The cluster has no host that it could update.";
+        return reason?.Message ?? "The cluster has no node that it could update.";
     }
 
     /// <summary>Names the freezes of a cluster that reach into a rolling update's window.</summary>
@@ -117,7 +117,7 @@ public static class OneTime
             {
                 (false, _) => "A freeze stops schedules, but not a rolling update that you start now.",
                 (true, true) => "The rolling update will not start. Choose another time, or change the freeze.",
-                (true, false) => "Hosts that would not be done by then are skipped.",
+                (true, false) => "Nodes that would not be done by then are skipped.",
             };
             return new(name, isLater, $"{cause} {effect}");
         }

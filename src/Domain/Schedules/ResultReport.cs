@@ -90,7 +90,7 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
 
         if (byTopic.Contains(ReportTopic.Updated) || byTopic.Contains(ReportTopic.Rebooted))
         {
-            return $"{occasion} went well";
+            return byTopic.Contains(ReportTopic.Skipped) ? $"{occasion} were partly skipped" : $"{occasion} went well";
         }
 
         return byTopic.Contains(ReportTopic.Skipped) ? $"{occasion} were skipped" : $"{occasion} had nothing to do";

@@ -99,7 +99,7 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
     }
 
     /// <summary>The refusal while a host of the earlier ring is not read: its guests are in no list, so they would count as well.</summary>
-    public Refusal Unread() => new(Unknown, $"In the test schedule {Schedule}, the reports of a host can't be read now.");
+    public Refusal Unread() => new(Unknown, $"In the test schedule {Schedule}, the reports of a node can't be read now.");
 
     /// <summary>Names the clusters and machines that <see cref="Stops"/> has to know about.</summary>
     public static IReadOnlyList<ClusterId> ClustersOf(ScheduleState earlier) =>

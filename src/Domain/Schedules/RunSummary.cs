@@ -111,7 +111,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
         {
             if (run.Status is RunStatus.Starting)
             {
-                return run.Schedule.RestartsOldCode ? "waiting for installations and probes to end" : "waiting for hosts to report";
+                return run.Schedule.RestartsOldCode ? "waiting for installations and health checks to end" : "waiting for nodes to report";
             }
 
             if (run.Reason is { } reason)
@@ -167,7 +167,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
             (TargetResult.Updated, "updated"),
             (TargetResult.NothingToInstall, "had nothing"),
             (TargetResult.Held, $"{(held.Length is 1 ? "has" : "have")} {held.Sum(target => target.Held)} held"),
-            (TargetResult.Worse, "turned worse"),
+            (TargetResult.Worse, "became unhealthy"),
             (TargetResult.RolledBack, "rolled back"),
         ];
         return parts.Where(part => results.Contains(part.Result)).Select(part => $"{results[part.Result].Count()} {part.Words}");

@@ -206,7 +206,7 @@ public static class RunTargets
 
     private static Refusal? Unfit(Schedule schedule, Target target) => target switch
     {
-        { IsHost: true } when schedule.Action is ScheduleAction.Reboot => new(IsHost, "Hosts are restarted by a rolling update."),
+        { IsHost: true } when schedule.Action is ScheduleAction.Reboot => new(IsHost, "Nodes are rebooted by a rolling update."),
         _ when !target.Node.IsReporting => new("agent-offline", $"The agent of {target.Node.Name} does not report."),
         { Guest: { Type: GuestType.Lxc, Status: GuestStatus.Stopped } } when schedule.Patch.StartStopped && !target.Node.WatchesOnly =>
             null,

@@ -125,7 +125,7 @@ public static class RunWork
         var stopped = new Refusal("campaign-stopped", campaign.Reason ?? "The rolling update was stopped.");
         return campaign.Nodes.FirstOrDefault(node => node.Node == host.Via.Node) switch
         {
-            null => host.Skip(new("left-out", "This host is not among the schedule's hosts (option nodes).")),
+            null => host.Skip(new("left-out", "This node is not among the schedule's nodes (option nodes).")),
             { Step: NodeStep.Done, Rebooted: true } node =>
                 host with { Status = TargetStatus.Succeeded, Reason = null, WasRebooted = true, Reboot = DescribeReboot(node) },
             { Step: NodeStep.Done } => host with { Status = TargetStatus.Succeeded, Reason = null },

@@ -26,7 +26,7 @@ public static class ScheduleChecks
         var namesClusters = schedule.Clusters.Count > 0;
         if (schedule.Action is ScheduleAction.Campaign && namesClusters && schedule.Clusters.All(cluster => cluster.IsMachine))
         {
-            yield return ("clusters", "These are machines outside Proxmox VE, which have no hosts. Use the action patch-machines.");
+            yield return ("clusters", "These are machines outside Proxmox VE, which have no nodes. Use the action patch-machines.");
         }
 
         if (schedule.Action is ScheduleAction.PatchMachines && namesClusters && !schedule.Clusters.Any(cluster => cluster.IsMachine))
@@ -105,7 +105,7 @@ public static class ScheduleChecks
 
         if (schedule is { RestartsOldCode: true, ApprovalLead: not null })
         {
-            yield return "Its machines are chosen when it asks for approval. Old code of a later update waits for the next run.";
+            yield return "Its machines are chosen when it asks for approval. Restarts that a later update requires wait for the next run.";
         }
 
         if (schedule.DownloadHours > 0 && schedule.DownloadsHoursBefore() is 0)
@@ -117,7 +117,7 @@ public static class ScheduleChecks
 
         if (schedule.Campaign is { RestartServices: true, Guests: GuestsFirst.None })
         {
-            yield return "No service of a host is restarted, so restart_services has no effect. It is for the option guests.";
+            yield return "No service of a node is restarted, so restart_services has no effect. It is for the option guests.";
         }
 
         if (schedule.Patch.Mode is PatchMode.Apply && schedule.Patch.Exclusions.Contains("*"))
@@ -137,28 +137,28 @@ public static class ScheduleChecks
 
         if (order.Reboot is not RebootPolicy.Never && schedule.Length.TotalSeconds <= order.Limits.RebootSeconds)
         {
-            yield return $"No host is ever restarted: a restart needs {order.Limits.RebootSeconds} seconds of the window. "
+            yield return $"No node is ever rebooted: a reboot needs {order.Limits.RebootSeconds} seconds of the window. "
                 + "Raise window_minutes, or lower limits.reboot_seconds.";
         }
 
         if (order.Reboot is RebootPolicy.Never && schedule.IsExploitedOnly)
         {
-            yield return "No host is restarted, so the fix of a kernel has no effect until you restart its host.";
+            yield return "No node is rebooted, so the fix of a kernel has no effect until you reboot its host.";
         }
 
         if (order is { Reboot: RebootPolicy.Never, ApproveReboots: true })
         {
-            yield return "No host is restarted, so approve_reboots has no effect.";
+            yield return "No node is rebooted, so approve_reboots has no effect.";
         }
 
         foreach (var node in (order.Nodes ?? []).Where(node => !IsKnown(node, clusters)))
         {
-            yield return $"None of its clusters has a host {node}.";
+            yield return $"None of its clusters has a node {node}.";
         }
 
         if (order.Canary is { } canary && clusters.FirstOrDefault(cluster => !cluster.Nodes.Contains(canary)) is { } without)
         {
-            yield return $"Cluster {without.Name} has no host {canary}, so it is not updated. Give each cluster a schedule of its own.";
+            yield return $"Cluster {without.Name} has no node {canary}, so it is not updated. Give each cluster a schedule of its own.";
         }
     }
 
@@ -194,7 +194,7 @@ public static class ScheduleChecks
         { Action: ScheduleAction.Check or ScheduleAction.Reboot } => "It is for a schedule that installs updates. Remove this option.",
         { Patch.SecurityOnly: true } => "It can't be combined with security_only. Remove one of them.",
         { Patch.Packages: not null } => "It chooses the packages of each machine itself. Remove the option packages.",
-        { Campaign.Guests: not GuestsFirst.None } => "In a rolling update it is for hosts alone. Give the guests a schedule of their own.",
+        { Campaign.Guests: not GuestsFirst.None } => "In a rolling update it is for nodes alone. Give the guests a schedule of their own.",
         _ when schedule.Patch.SourceNames() is not [var only] || !UpdateSourceKind.Of(only).ListsInstalledPackages =>
             "It works only for packages. Give images and applications a schedule of their own.",
         _ => null,
@@ -206,12 +206,12 @@ public static class ScheduleChecks
         {
             if (nodes.Count is 0 || nodes.Distinct().Count() != nodes.Count)
             {
-                return ("options.nodes", "Name each host once. For all hosts, remove the field.");
+                return ("options.nodes", "Name each node once. For all nodes, remove the field.");
             }
 
             if (!nodes.Any(node => IsKnown(node, clusters)))
             {
-                return ("options.nodes", $"None of the schedule's clusters has a host {nodes[0]}. Check its spelling.");
+                return ("options.nodes", $"None of the schedule's clusters has a node {nodes[0]}. Check its spelling.");
             }
         }
 
@@ -222,12 +222,12 @@ public static class ScheduleChecks
 
         if (order.Nodes?.Contains(canary) is false)
         {
-            return ("options.canary", $"The canary {canary} must be one of the chosen hosts.");
+            return ("options.canary", $"The canary {canary} must be one of the chosen nodes.");
         }
 
         if (!IsKnown(canary, clusters))
         {
-            return ("options.canary", $"None of the schedule's clusters has a host {canary}. Check its spelling.");
+            return ("options.canary", $"None of the schedule's clusters has a node {canary}. Check its spelling.");
         }
 
         return null;

@@ -206,7 +206,8 @@ public static class ScheduleMachine
         var now = context.Now;
         var handledUntil = state.Handled > schedule.ChangedAt ? state.Handled : schedule.ChangedAt;
         var windows = schedule.WindowsAfter(handledUntil);
-        if (CatchUp.FindWindow(state, schedule) is { } again && again.Start > handledUntil && now < windows.FirstOrDefault()?.Start)
+        if (CatchUp.FindWindow(state, schedule) is { } again && again.Start > handledUntil && now < again.End
+            && now < windows.FirstOrDefault()?.Start)
         {
             windows = [again];
             schedule = CatchUp.RequireApproval(schedule);

@@ -35,15 +35,16 @@ public sealed class ScheduleOutlook(ScheduleBook book, GroupRules rules, IReadOn
         ScheduledWork? security = null;
         if (LacksPackages(row))
         {
-            security = row.SecurityUpdates > 0 ? FindFirst(schedule => InstallsPackages(schedule, isForSecurity: true), now) : null;
+            security = row.SecurityUpdates > 0 ? FindFirst(schedule => Installs(schedule, SourceName.Packages, true), now) : null;
             var isAllForSecurity = row.SecurityUpdates >= row.PendingUpdates;
-            needs.Add(isAllForSecurity ? security : FindFirst(schedule => InstallsPackages(schedule, isForSecurity: false), now));
+            needs.Add(isAllForSecurity ? security : FindFirst(schedule => Installs(schedule, SourceName.Packages, false), now));
         }
 
         if (LacksApplications(row))
         {
             var due = row.OtherUpdatesDueAt > now ? row.OtherUpdatesDueAt.Value : now;
-            needs.Add(row.OtherUpdates > 0 ? FindFirst(InstallsApplications, due) : null);
+            var ofSources = row.OtherUpdateSources?.Select(source => FindFirst(schedule => Installs(schedule, source, false), due));
+            needs.AddRange(ofSources ?? [null]);
         }
 
         if (row.Facets!.Restart.NeedsWork)
@@ -73,11 +74,9 @@ public sealed class ScheduleOutlook(ScheduleBook book, GroupRules rules, IReadOn
 
     private static bool LacksApplications(AgentRow row) => row.Facets?.Applications.Code is FacetCode.Pending;
 
-    private static bool InstallsPackages(Schedule schedule, bool isForSecurity) =>
-        schedule.InstallsAll(isForSecurity) && schedule.Patch.SourceNames().Contains(SourceName.Packages);
-
-    private static bool InstallsApplications(Schedule schedule) =>
-        schedule.InstallsAll(isForSecurity: false) && schedule.Patch.SourceNames().Any(source => source is not SourceName.Packages);
+    // A row has no package names, so nobody knows what a schedule with exclusions would leave.
+    private static bool Installs(Schedule schedule, string source, bool isForSecurity) =>
+        schedule.InstallsAll(isForSecurity) && schedule.Patch.Exclusions is not [_, ..] && schedule.Patch.SourceNames().Contains(source);
 
     private static bool IsOfKind(Schedule schedule, AgentRow row) => schedule.Action switch
     {

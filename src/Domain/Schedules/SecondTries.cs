@@ -86,8 +86,8 @@ public static class SecondTries
         return second switch
         {
             { Status: TargetStatus.Skipped } => $"There was no second try for {fixes}. {second.Reason?.Message}".TrimEnd(),
-            { Outcome: UpdateOutcome.RolledBack } => $"A second try with {fixes} was undone too. These are held as well.",
-            { Outcome: UpdateOutcome.Worse } => $"A second try with {fixes} has made it worse.",
+            { Outcome: UpdateOutcome.RolledBack } => $"A second try with {fixes} was rolled back too. These are held as well.",
+            { Outcome: UpdateOutcome.Worse } => $"A second try with {fixes} has made it unhealthy.",
             { Status: TargetStatus.Succeeded } => $"A second try could not install {fixes} without the held packages.",
             _ => $"A second try with {fixes} has failed. {second.Reason?.Message}".TrimEnd(),
         };

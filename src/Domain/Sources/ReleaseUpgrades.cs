@@ -70,7 +70,7 @@ public static class ReleaseUpgrades
             obstacles.Add(new(
                 ContainerToolsTooOld,
                 $"The package pve-container is too old to start a container with Debian {step.To}: {Some(tooOld)}.",
-                "Update these hosts first. The container may move to any host of its cluster.",
+                "Update these nodes first. The container may move to any node of its cluster.",
                 Blocks: true));
         }
 

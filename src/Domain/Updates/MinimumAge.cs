@@ -17,6 +17,9 @@ public static class MinimumAge
     /// <summary>The code of a task that is skipped because none of its updates is old enough.</summary>
     public const string RefusalCode = "too-new";
 
+    /// <summary>The code of a task that is skipped because the versions of its applications are unknown.</summary>
+    public const string UnknownCode = "age-unknown";
+
     // A project that releases more often than the minimum age would otherwise never be updated.
     private const int DeadlineFactor = 3;
 
@@ -57,9 +60,9 @@ public static class MinimumAge
         return items.Where(item => !item.Held).Max(item => FindDue(item, days.Value));
     }
 
-    /// <summary>True for a schedule's plan or installation of images or applications. An approved plan was limited already.</summary>
+    /// <summary>True for a schedule's plan or installation of images or applications.</summary>
     public static bool AppliesTo(PatchOrder order) =>
-        order is { Origin: OperationOrigin.Schedule, IsScheduledCheck: false, Plan: null, Work: WorkKind.Check or WorkKind.Install }
+        order is { Origin: OperationOrigin.Schedule, IsScheduledCheck: false, Work: WorkKind.Check or WorkKind.Install }
         && UpdateSourceKind.Of(order.Source).IsFoundByCheck;
 
     /// <summary>Limits an order to the items that are due. An item whose version is unknown has no age, so it is never due.</summary>
@@ -71,11 +74,21 @@ public static class MinimumAge
         }
 
         var wanted = order.Only ?? order.Packages;
-        var due = (known?.Applications ?? []).Where(item => FindDue(item, days.Value) <= now).Select(item => item.Name);
-        string[] names = [.. due.Where(name => JobExclusions.CanName(name) && wanted?.Contains(name) is not false)];
+        var items = (known?.Applications ?? []).Where(item => wanted?.Contains(item.Name) is not false).ToArray();
+        var tooNew = new Refusal(RefusalCode, $"No new version has been known for {Wording.Count(days.Value, "day")} yet.");
+
+        // A plan can't be narrowed, and its own check may have found a version that had not been seen before.
+        if (order.Plan is not null)
+        {
+            return items.Any(item => !item.Held && FindDue(item, days.Value) > now) ? tooNew : order;
+        }
+
+        string[] names = [.. items.Where(item => FindDue(item, days.Value) <= now).Select(item => item.Name).Where(JobExclusions.CanName)];
         if (names is [])
         {
-            return new Refusal(RefusalCode, $"No new version has been known for {Wording.Count(days.Value, "day")} yet.");
+            var isStarved = UpdateSourceKind.Of(order.Source).InstallsUnknownVersions
+                && items.Any(item => item is { State: ApplicationState.Unknown, Held: false, WasNewer: false });
+            return isStarved ? new Refusal(UnknownCode, "An application's newest version is unknown, so it has no age.") : tooNew;
         }
 
         return order with { Only = names, Packages = null };

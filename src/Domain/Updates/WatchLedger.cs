@@ -244,7 +244,7 @@ public static class WatchLedger
             return again;
         }
 
-        var problem = $"Probes passed after the update, and failed later: {CheckText.Summarize(failing)}. It was not rolled back.";
+        var problem = $"Health checks passed after the update, and failed later: {CheckText.Summarize(failing)}. It was not rolled back.";
         if (known.IsAfterRun)
         {
             problem = $"Its services were restarted after a run, and failed again: {CheckText.Summarize(failing)}.";
@@ -266,5 +266,5 @@ public static class WatchLedger
 
     private static string[] Names(UpdateWatch? known, IEnumerable<string> more) => [.. more.Union(known?.Probes ?? []).Take(MostProbes)];
 
-    private static string Bounded(string? problem) => new([.. (problem ?? "Probes failed after the update.").Take(LongestProblem)]);
+    private static string Bounded(string? problem) => new([.. (problem ?? "Health checks failed after the update.").Take(LongestProblem)]);
 }

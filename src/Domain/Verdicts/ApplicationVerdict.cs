@@ -62,7 +62,7 @@ public static class ApplicationVerdict
     {
         if (facts.Worse is { } problem)
         {
-            return new(FacetState.NeedsWork, FacetCode.Worse, "worse since an update", Digests.Shorten(problem));
+            return new(FacetState.NeedsWork, FacetCode.Worse, "unhealthy since an update", Digests.Shorten(problem));
         }
 
         var items = ItemsOf(facts);

@@ -100,7 +100,7 @@ public static class FacetStates
         FacetState.Off => "switched off",
         FacetState.Fine => "fine",
         FacetState.Unknown => "not checked",
-        FacetState.NeedsWork => "needs work",
+        FacetState.NeedsWork => "needs attention",
         FacetState.Urgent => "urgent",
         _ => null,
     };

@@ -15,7 +15,7 @@ public static class MachineVerdict
     private const int MostNames = 8;
 
     private static readonly Facet UpToDate = new(FacetState.Fine, FacetCode.UpToDate, "up to date");
-    private static readonly Facet Current = new(FacetState.Fine, FacetCode.Current, "no old code runs");
+    private static readonly Facet Current = new(FacetState.Fine, FacetCode.Current, "no restart required");
     private static readonly Facet NotRunning = new(FacetState.NotApplicable, FacetCode.NotRunning, "not running");
     private static readonly Facet NotLookedAt = new(FacetState.NotApplicable, FacetCode.NotCovered, "not checked");
 
@@ -46,7 +46,7 @@ public static class MachineVerdict
         var gaps = facts.Gaps is [] ? null : string.Join(' ', facts.Gaps.Select(gap => gap.Message));
         if (facts.Worse is { } problem)
         {
-            return new(FacetState.NeedsWork, FacetCode.Worse, "worse since an update", problem);
+            return new(FacetState.NeedsWork, FacetCode.Worse, "unhealthy since an update", problem);
         }
 
         if (facts is { Pending: > 0, IsBeforeFirstCheck: true })
@@ -107,7 +107,7 @@ public static class MachineVerdict
         if (facts.RebootRequired is true)
         {
             var why = facts.RebootReason ?? "an update requires it";
-            return new(FacetState.NeedsWork, FacetCode.RestartNeeded, "restart needed", $"It needs a restart: {why}.");
+            return new(FacetState.NeedsWork, FacetCode.RestartNeeded, "restart needed", $"It needs a reboot: {why}.");
         }
 
         if (facts.OldCode is { } old && old.Services.Count + old.Others.Count > 0)
@@ -117,7 +117,7 @@ public static class MachineVerdict
 
         if (facts.OldCode is null)
         {
-            return Unseen("It was not checked for old code yet. Check it for updates.");
+            return Unseen("It was not checked for outdated libraries yet. Check it for updates.");
         }
 
         if (facts.OldCode.Problem is { } problem)
@@ -127,7 +127,7 @@ public static class MachineVerdict
 
         if (facts.RebootRequired is null)
         {
-            return Unseen($"It is not known whether it needs a restart: {facts.RebootReason ?? "no check could tell"}.");
+            return Unseen($"It is not known whether it needs a reboot: {facts.RebootReason ?? "no check could tell"}.");
         }
 
         return Current;
@@ -140,17 +140,17 @@ public static class MachineVerdict
         var sentences = new List<string>();
         if (old.Services is not [])
         {
-            sentences.Add($"These services still run old code: {Some(old.Services)}.");
-            sentences.Add(isHost ? "Restart the host, or restart them by hand." : CureOf(old.Services));
+            sentences.Add($"These services still use outdated libraries: {Some(old.Services)}.");
+            sentences.Add(isHost ? "Reboot the host, or restart them by hand." : CureOf(old.Services));
         }
 
         if (old.Others is not [])
         {
-            sentences.Add($"These programs run old code and belong to no service: {Some(old.Others)}. End them, or restart the machine.");
+            sentences.Add($"These programs use outdated libraries and belong to no service: {Some(old.Others)}. End them, or reboot the machine.");
         }
 
         var what = old.Services is [] ? Wording.Count(old.Others.Count, "program") : Wording.Count(old.Services.Count, "service");
-        return new(FacetState.NeedsWork, FacetCode.OldCode, $"old code in {what}", string.Join(' ', sentences));
+        return new(FacetState.NeedsWork, FacetCode.OldCode, $"outdated libraries in {what}", string.Join(' ', sentences));
     }
 
     private static string CureOf(IReadOnlyList<string> services)
@@ -161,7 +161,7 @@ public static class MachineVerdict
             return "Restart them, or the whole machine.";
         }
 
-        return $"Restart the machine: a restart of services leaves {Some(leftAlone)} alone.";
+        return $"Reboot the machine: a restart of services leaves {Some(leftAlone)} alone.";
     }
 
     private static Facet OfRelease(MachineFacts facts, DateOnly today)

@@ -32,7 +32,7 @@ public static class CveMerging
         var why = FeedFreshness.OfSearch(book, now) ?? WhyNotKnown(cve, texts);
         if (answers is [] && notAffected is 0)
         {
-            why ??= "There is no machine to look at. Connect a host first.";
+            why ??= "There is no machine to check. Connect a host first.";
         }
 
         var exploitedSince = texts.Select(text => text.ExploitedSince).Concat(findings.Select(finding => finding.ExploitedSince)).Min();

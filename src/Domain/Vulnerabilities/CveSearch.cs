@@ -123,7 +123,7 @@ public sealed class CveSearch(CveQuery query, AdvisoryData data)
         if (machine.RunsUnlistedCode && sources.Any(name => machine.Code.Current.Packages.Any(package => package.Source == name)))
         {
             return new(
-                FindingState.Unknown, [], "The fix is installed. But old code runs, and its versions are not known. Restart it.", []);
+                FindingState.Unknown, [], "The fix is installed. But outdated libraries are in use, and their versions are not known. Restart it.", []);
         }
 
         return UnimportantAdvisories.AnswerOf(query, machine.Code, release);

@@ -18,7 +18,7 @@ internal static class FindingCures
         }
 
         var cure = others.All(finding => finding.State is FindingState.OldCode)
-            ? "The fix is installed, and old code still runs. Restart the services, or the machine."
+            ? "The fix is installed, and outdated libraries are still in use. Restart the services, or the machine."
             : "Install the fix.";
         return leftovers is null ? cure : $"{cure} {leftovers}";
     }

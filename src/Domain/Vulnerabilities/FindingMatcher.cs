@@ -10,7 +10,7 @@ public sealed class FindingMatcher(AdvisoryBook? book, AdvisoryData data)
 {
     /// <summary>The vulnerabilities of any machine while the newest book is not read.</summary>
     public static readonly MachineFindings NotRead = MachineFindings.Unknown(
-        new(DoubtKind.NoData, "The advisories are not read yet. If this stays so, look at the server's log."));
+        new(DoubtKind.NoData, "The advisories are not read yet. If this stays so, check the server's log."));
 
     private readonly Dictionary<string, Kept> kept = [];
     private readonly Dictionary<PackageSystem, FeedCoverage> covers = [];

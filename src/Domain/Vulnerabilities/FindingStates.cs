@@ -15,7 +15,7 @@ public static class FindingStates
         FindingState.Fixable => "fix available",
         FindingState.Held => "held",
         FindingState.LeftOver => "left over",
-        FindingState.OldCode => "old code runs",
+        FindingState.OldCode => "outdated libraries are in use",
         FindingState.NoFix => "no fix yet",
         FindingState.Unknown => "not known",
         FindingState.NotCovered => "not covered",

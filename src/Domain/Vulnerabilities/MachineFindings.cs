@@ -12,7 +12,7 @@ public sealed class MachineFindings
     private const string Unmatched = "Its packages are not compared with the advisories yet. If this stays so, check it for updates.";
 
     private static readonly UnknownReason UnlistedCode =
-        new(DoubtKind.NotChecked, "Old code runs on it, and its versions are not known. Restart its services or the machine.");
+        new(DoubtKind.NotChecked, "It uses outdated libraries, and their versions are not known. Restart its services or the machine.");
 
     private static readonly UnknownReason AdvisoriesOff =
         new(DoubtKind.NoData, "Advisories are off. An administrator can switch on their download, or import them.");
@@ -108,12 +108,12 @@ public sealed class MachineFindings
         doubt ??= cover.Doubt ?? DoubtOfOrigins(current) ?? DoubtOfKernel(machine, code);
         if (machine.EarlierList() is not null && earlier is null && !machine.IsOldCodeUnseen)
         {
-            doubt ??= new(DoubtKind.NotChecked, "Old code runs on it, and its versions are not known. Restart the machine.");
+            doubt ??= new(DoubtKind.NotChecked, "It uses outdated libraries, and their versions are not known. Reboot the machine.");
         }
 
         if (machine.IsOldCodeUnseen && sets.RemoveAll(set => set.Holes[0] is { State: FindingState.OldCode, InKernel: false }) > 0)
         {
-            doubt ??= new(DoubtKind.NotChecked, "Fixes are installed, and it is not known whether old code runs. Check it for updates.");
+            doubt ??= new(DoubtKind.NotChecked, "Fixes are installed, and it is not known whether outdated libraries are in use. Check it for updates.");
         }
 
         if (machine.RunsUnlistedCode)
@@ -209,7 +209,7 @@ public sealed class MachineFindings
 
         var reason = machine.Kernel is null
             ? "It is not known which kernel it runs. Check that it runs and that its agent reports."
-            : $"It runs the kernel {machine.Kernel}, which is in none of its packages. Restart the machine.";
+            : $"It runs the kernel {machine.Kernel}, which is in none of its packages. Reboot the machine.";
         return new(DoubtKind.NotChecked, reason);
     }
 

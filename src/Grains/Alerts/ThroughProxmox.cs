@@ -102,7 +102,7 @@ internal sealed class ThroughProxmox(IGrainFactory grains, TimeProvider clock)
         var online = (cluster?.Nodes ?? []).Where(node => node.Status is NodeStatus.Online).ToArray();
         if (online is [])
         {
-            return new("agent-offline", "No host of its cluster is connected.");
+            return new("agent-offline", "No node of its cluster is connected.");
         }
 
         var host = new Target(id, cluster!.Name, online[attempt % online.Length], null);

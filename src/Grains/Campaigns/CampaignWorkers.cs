@@ -295,7 +295,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
         return outcome switch
         {
-            UpdateOutcome.Worse => (outcome, Failed(JobCode.ProbeFailed, $"is worse after its update. {ledger.Watch?.Problem}")),
+            UpdateOutcome.Worse => (outcome, Failed(JobCode.ProbeFailed, $"failed its health checks after its update. {ledger.Watch?.Problem}")),
             UpdateOutcome.RolledBack => (outcome, Failed(JobCode.RolledBack, "was rolled back after its update.")),
             _ when outcome.IsInstalled() => (outcome, null),
             _ => (outcome, Failed("cancelled", "has not finished its update.")),

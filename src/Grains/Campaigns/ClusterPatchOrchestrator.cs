@@ -78,7 +78,7 @@ internal sealed partial class ClusterPatchOrchestrator(
 
     public async Task<Outcome<CampaignState>> Start(JobId id, CampaignOrder order)
     {
-        if (order.ByHand && await GrainFactory.RefusedByOlderRelease("A rolling update that empties hosts for you") is { } tooNew)
+        if (order.ByHand && await GrainFactory.RefusedByOlderRelease("A rolling update that drains nodes for you") is { } tooNew)
         {
             return tooNew;
         }
@@ -391,7 +391,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         {
             // A condition, so that the trouble of another cluster does not keep this campaign from its deadlines.
             Log.NotLooked(logger, this.GetPrimaryKeyString(), failure);
-            gates = [DutyGates.Unknown("The server could not look at Backup Servers and QDevices. Its log says why.")];
+            gates = [DutyGates.Unknown("The server could not check Backup Servers and QDevices. Its log says why.")];
         }
 
         return picture with { Duties = new(campaign.Current!.Node, gates) };

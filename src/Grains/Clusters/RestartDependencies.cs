@@ -149,7 +149,7 @@ internal sealed class RestartDependencies(IGrainFactory grains, TimeProvider clo
         {
             if (fleet.Unread.Contains(home))
             {
-                return DutyGates.Unknown("A machine that the server can't read now is being restarted. It may be this cluster's QDevice.");
+                return DutyGates.Unknown("A machine that the server can't read now is being rebooted. It may be this cluster's QDevice.");
             }
 
             return Sees(home) ? DutyGates.IsQDeviceUp(name) : DutyGates.QDeviceIsAway();

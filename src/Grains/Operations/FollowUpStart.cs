@@ -24,7 +24,7 @@ public static class FollowUpStart
 
         if (FollowUpProbes.ShowsNothing(target, watch))
         {
-            return new Refusal(JobCode.ContainerNotRunning, $"{target.Guest!.Name} is not running, so it can't be probed.");
+            return new Refusal(JobCode.ContainerNotRunning, $"{target.Guest!.Name} is not running, so it can't be checked.");
         }
 
         if (FollowUpProbes.NotAllowed(target) is { } notAllowed)

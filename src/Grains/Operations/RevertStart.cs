@@ -1,5 +1,6 @@
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
@@ -82,7 +83,7 @@ public static class RevertStart
     internal static async Task<bool> TryStartRepair(this IGrainFactory grains, PatchSettings settings, Target machine, DateTimeOffset now)
     {
         if (FollowUpProbes.WatchOf(machine) is not { } watch || !watch.NeedsRepair(now) || FollowUpProbes.ShowsNothing(machine, watch)
-            || machine.IsHost || machine.Node.Means is not { Reverts: true })
+            || machine.IsHost || machine.Policy is not UpdatePolicy.Automatic || machine.Node.Means is not { Reverts: true })
         {
             return false;
         }

@@ -83,10 +83,10 @@ public static class EvidenceVerdicts
             return (code, $"{failed} Not rolled back: {evidence.NoRollback ?? "there is no snapshot"}.");
         }
 
-        var message = $"Update undone: {failed} Changes since the snapshot are lost.";
+        var message = $"{RollbackText.Title}: {failed} Changes since the snapshot are lost.";
         if (evidence.IsCleared())
         {
-            message += $" {Evidence.Cleared}";
+            message += $" {RollbackText.Cleared}";
         }
         else if (evidence.StillFailing is [_, ..])
         {
@@ -115,7 +115,7 @@ public static class EvidenceVerdicts
         else if (others is not [])
         {
             var cause = isOnlyRestart ? "the restart of services" : "the update";
-            sentences.Add($"Worse after {cause}: {CheckText.Summarize(others)}.");
+            sentences.Add($"Health checks failed after {cause}: {CheckText.Summarize(others)}.");
         }
 
         var text = string.Join(' ', sentences);

@@ -41,7 +41,7 @@ public sealed record HealthOutcome(IReadOnlyList<HealthResult> Failed, string? D
 
         if (weights.Contains(Weight.Outside) && findings.All(finding => finding.Id != Resolver))
         {
-            return "the cause may be outside the guest, such as a name server or DHCP server that does not answer";
+            return "the cause may be outside the guest, such as a DNS server or DHCP server that does not answer";
         }
 
         if (weights.Contains(Weight.Starting))

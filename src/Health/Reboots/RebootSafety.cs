@@ -96,7 +96,7 @@ public sealed class RebootSafety
         ("password", _) => $"{service.Name} needs a passphrase when it starts. Reboot the machine yourself, and enter it.",
         ("sealed", _) => $"{service.Name} must be unlocked after each start. Reboot the machine yourself, and unlock it.",
         ("cluster", _) => $"{service.Name} may be a member of a cluster. Reboot the machines of that cluster yourself, one at a time.",
-        (not "", _) => $"{service.Name} did not start by itself after an earlier restart. Reboot the machine yourself.",
+        (not "", _) => $"{service.Name} did not start by itself after an earlier reboot. Reboot the machine yourself.",
         (_, "unit") => $"{service.Name} would not start again: its unit is masked, gone or faulty. Fix that, and restart it.",
         (_, "program") => $"{service.Name} would not start again: its program is gone. Fix that, and restart it.",
         (_, not "") => $"{service.Name} would not start again: its configuration fails its own test. Fix that, and restart it.",

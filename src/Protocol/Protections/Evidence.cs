@@ -12,9 +12,6 @@ public sealed record Evidence
     /// <summary>The most backups that one update removes.</summary>
     public const int MaxRemovedBackups = 20;
 
-    /// <summary>The end of the message of an update that its rollback has cleared.</summary>
-    public const string Cleared = "The probes fail just the same now, so the update was not the cause. No package is held.";
-
     /// <summary><see cref="NoRollback"/> of a run that has only restarted services.</summary>
     public const string NothingInstalled = "nothing was installed that a rollback could undo";
 

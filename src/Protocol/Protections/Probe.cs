@@ -46,7 +46,7 @@ public sealed record Probe
             "A command is one line of up to 500 characters.",
         { Url: not null, Port: null, Command: null } => null,
         { Url: null, Status: null, Text: null } when (probe.Port is null) != (probe.Command is null) => null,
-        _ => "Each probe has one of url, port and command; status and text go with a url.",
+        _ => "Each health check has one of url, port and command; status and text go with a url.",
     };
 
     private static bool IsAddress(string url) =>

@@ -124,7 +124,7 @@ public sealed record Protection
         { LookAgainSeconds: < 0 or > 3600 } => ("look_again_seconds", "It must be from 0 to 3600."),
         { Storage: { } name } when !RestorePoint.IsStorage(name) => ("storage", "It must be a storage's name, such as local or pbs."),
         { Ignore: { } names } when names.Count > MaxProbes || names.Any(name => name is not { Length: > 0 and <= 300 }) =>
-            ("ignore", $"It must be up to {MaxProbes} names of probes, such as 'tcp port 8080'."),
+            ("ignore", $"It must be up to {MaxProbes} names of health checks, such as 'tcp port 8080'."),
         { NeverRestart: { } names } when names.Count > MaxNeverRestart || !names.All(ServiceRestart.IsPattern) => (
             "never_restart",
             $"It must be up to {MaxNeverRestart} names of services, such as mariadb or postgresql@*. "

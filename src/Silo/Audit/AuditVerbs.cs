@@ -30,7 +30,7 @@ public static class AuditVerbs
           {Expect} SEQUENCE:HASH   an end of the log as a silo has logged it ("The audit log ends at ...") or this verb has said it: shows
                                    whether the log was put back to an earlier time since
 
-        Exit codes: 0 the log is whole, 1 it is not, 2 it could not be looked at.
+        Exit codes: 0 the log is whole, 1 it is not, 2 it could not be checked.
         """;
 
     /// <summary>Whether the arguments are it.</summary>
@@ -64,7 +64,7 @@ public static class AuditVerbs
         }
         catch (Exception failure) when ((ServerProcess.Reason(failure) ?? (failure is IOException or UnauthorizedAccessException or TimeoutException ? failure.Message : null)) is { } reason)
         {
-            await Console.Error.WriteLineAsync($"{Program}: The audit log could not be looked at: {reason}");
+            await Console.Error.WriteLineAsync($"{Program}: The audit log could not be checked: {reason}");
             return NotSeen;
         }
     }

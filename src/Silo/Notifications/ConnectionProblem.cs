@@ -10,7 +10,7 @@ public static class ConnectionProblem
 {
     private const int LongestCause = 200;
     private const string AddToSystem =
-        "On the NannyOrleans server, copy its authority as a .crt file to /usr/local/share/ca-certificates and run update-ca-certificates.";
+        "On the NannyOrleans server, copy its CA as a .crt file to /usr/local/share/ca-certificates and run update-ca-certificates.";
 
     /// <summary>Cause and cure of a failure. A cancellation counts as a timeout.</summary>
     /// <remarks>A certificate's fingerprint is known only if the connection was checked by a <see cref="TargetTrust"/>.</remarks>
@@ -94,12 +94,12 @@ public static class ConnectionProblem
             CertificateFault.OtherFingerprint => $"The certificate of {server} is not the one with the target's fingerprint. "
                 + "If it was renewed, compare the new fingerprint on that server, and set it.",
             CertificateFault.OtherAuthority => $"The certificate of {server} is not a server certificate from the target's ca_certificate. "
-                + "Give the authority that has signed it, with its intermediate certificates.",
+                + "Give the CA that has signed it, with its intermediate certificates.",
             CertificateFault.OtherName => $"The certificate of {server} is made for {seen.Names}, not for {host}. "
                 + $"Use a name that it is made for.{orPinIt}",
-            CertificateFault.OutOfDate => $"The certificate of {server}, or its authority, has expired or is not valid yet. "
+            CertificateFault.OutOfDate => $"The certificate of {server}, or its CA, has expired or is not valid yet. "
                 + $"The certificate is for {validity}. Renew it, or correct the clock of the NannyOrleans server.",
-            _ => $"The certificate of {server} is not trusted: it is self-signed, or its authority is not known. {trustIt}",
+            _ => $"The certificate of {server} is not trusted: it is self-signed, or its CA is not known. {trustIt}",
         };
     }
 
@@ -115,7 +115,7 @@ public static class ConnectionProblem
 
         if (Says("UntrustedRoot") || Says("PartialChain") || Says("RemoteCertificateChainErrors"))
         {
-            return $"The certificate of {server} is not trusted: it is self-signed, or its authority is not known. {AddToSystem}";
+            return $"The certificate of {server} is not trusted: it is self-signed, or its CA is not known. {AddToSystem}";
         }
 
         if (Says("RemoteCertificateNameMismatch"))

@@ -122,7 +122,7 @@ internal static class Mails
         if (failure is NotSupportedException)
         {
             return $"{server} does not offer STARTTLS. Turn it on there, or use its port 465. "
-                + "If the network is safe, set security to none: mail and password are then not encrypted.";
+                + "If the network is safe, set security to none: email and password are then not encrypted.";
         }
 
         if (beginsWithTls && ConnectionProblem.IsTlsToPlainPort(failure))

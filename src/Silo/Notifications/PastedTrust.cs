@@ -49,7 +49,7 @@ internal static partial class PastedTrust
             return Wrong("It has a private key, which must stay on its server. Give only the CERTIFICATE parts.");
         }
 
-        var tooMany = Wrong($"It must have at most {MostCertificates} certificates. Give only the authority of this target.");
+        var tooMany = Wrong($"It must have at most {MostCertificates} certificates. Give only the CA of this target.");
         if (text.Length > LongestText)
         {
             return tooMany;

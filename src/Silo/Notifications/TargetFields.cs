@@ -170,7 +170,7 @@ internal static class TargetFields
 
         if (target is { Helo: not null, Kind: not "mail" })
         {
-            return new("helo", "Only mail has it. Remove it.");
+            return new("helo", "Only email has it. Remove it.");
         }
 
         return null;
@@ -201,7 +201,7 @@ internal static class TargetFields
         var isMail = target.Kind is "mail" or "sendmail";
         if (isMail && target.To is not null && !AreRecipients(target.To))
         {
-            return new("to", "It must be mail addresses with commas between them, such as ops@example.org, Ann <ann@example.org>.");
+            return new("to", "It must be email addresses with commas between them, such as ops@example.org, Ann <ann@example.org>.");
         }
 
         if (target.Helo is { } helo && !MailGreeting.IsFullName(helo) && MailGreeting.LiteralOf(helo) is null)
@@ -211,7 +211,7 @@ internal static class TargetFields
 
         if (target.From is not null && !MailboxAddress.TryParse(target.From, out _))
         {
-            return new("from", "It must be a mail address.");
+            return new("from", "It must be an email address.");
         }
 
         return null;

@@ -189,7 +189,7 @@ public sealed class BackupServerTests : IDisposable
         var job = new RebootHost(JobId.Parse("01JDMT2Q4N0000000000000001"), 600) { Forced = isForced };
         var entry = new JobJournal(host.Host, TimeProvider.System).Add(job);
         var handler = new RebootHostHandler(host.Host, isProxmox: false, new HurriedClock(), NullLogger.Instance);
-        await handler.Run(job, entry, new(() => { }, _ => { }, _ => { }, default), default).Within("the restart's end");
+        await handler.Run(job, entry, new(() => { }, _ => { }, _ => { }, default), default).Within("the reboot's end");
         return entry.End!;
     }
 }

@@ -73,7 +73,7 @@ public sealed class HostFactsTests : IDisposable
         var seen = new HostFacts(empty.Host).ReadMachine(problems);
         Assert.Equal((null, null, null, null, null, null, null), (seen.Os, seen.KernelRunning, seen.BootedAt, seen.Cores, seen.MemoryBytes, seen.SwapBytes, seen.Addresses));
         Assert.Equal(
-            (null, "only Debian and systems based on it say whether a restart is needed"), (seen.RebootRequired, seen.RebootReason));
+            (null, "only Debian and systems based on it say whether a reboot is needed"), (seen.RebootRequired, seen.RebootReason));
         Assert.NotEmpty(problems);
     }
 
@@ -83,7 +83,7 @@ public sealed class HostFactsTests : IDisposable
     [InlineData("ID=linuxmint\nID_LIKE=\"ubuntu debian\"", "6.8.0-45-generic", "6.8.0-45-generic 6.9.0-1-lowlatency", false, null)] // another flavour
     [InlineData("ID=debian", "6.1.0-9-amd64", "", null, "there is no kernel of the running one's kind in /boot to compare with")] // a container
     [InlineData("ID=rocky\nID_LIKE=rhel", "5.14.0-1.el9", "5.14.0-2.el9", null,
-        "only Debian and systems based on it say whether a restart is needed")]
+        "only Debian and systems based on it say whether a reboot is needed")]
     public void Outside_Proxmox_Debians_kernels_are_compared(string os, string running, string installed, bool? required, string? reason)
     {
         Directory.Delete(At("/boot"), recursive: true);

@@ -86,7 +86,7 @@ public sealed class InventoryReportsTests : IDisposable
 
             File.Delete(qemu.Program);
             var seen = (await Said()).Host!;
-            Assert.Equal((true, "QEMU runs old code (VM 200)"), (seen.RebootRequired, seen.RebootReason));
+            Assert.Equal((true, "QEMU uses outdated libraries (VM 200)"), (seen.RebootRequired, seen.RebootReason));
             Assert.Equal(new([], []), seen.OldCode);
         }
 

@@ -231,10 +231,10 @@ public sealed class OldCodeSearchTests : IDisposable
     }
 
     [Theory]
-    [InlineData("/qemu.slice/200.scope", "QEMU runs old code (VM 200)", "")]
-    [InlineData("/system.slice/ceph-radosgw@a.service", "Ceph runs old code (ceph-radosgw@a)", "ceph-radosgw@a")]
-    [InlineData("/lxc.monitor/101", "LXC runs old code (CT 101)", "")]
-    [InlineData("/system.slice/lxcfs.service", "LXC runs old code (lxcfs)", "lxcfs")]
+    [InlineData("/qemu.slice/200.scope", "QEMU uses outdated libraries (VM 200)", "")]
+    [InlineData("/system.slice/ceph-radosgw@a.service", "Ceph uses outdated libraries (ceph-radosgw@a)", "ceph-radosgw@a")]
+    [InlineData("/lxc.monitor/101", "LXC uses outdated libraries (CT 101)", "")]
+    [InlineData("/system.slice/lxcfs.service", "LXC uses outdated libraries (lxcfs)", "lxcfs")]
     [InlineData("/system.slice/ceph-crash.service", null, "ceph-crash")]
     [InlineData("/system.slice/chrony.service", null, "chrony")]
     [InlineData("/lxc/101/ns/system.slice/lxcfs.service", null, "")]
@@ -266,7 +266,7 @@ public sealed class OldCodeSearchTests : IDisposable
         var seen = await Look();
 
         Assert.Equal(["mon.pve1", "osd.3"], seen.OldCephDaemons);
-        Assert.Contains("Ceph runs old code (ceph-mon@pve1, ceph-osd@3", seen.RebootReason);
+        Assert.Contains("Ceph uses outdated libraries (ceph-mon@pve1, ceph-osd@3", seen.RebootReason);
         Assert.Equal((true, isEnough), (seen.RebootRequired, seen.NeedsOnlyCeph));
         Assert.Equal(isEnough, seen.RebootReason!.Contains("restart-bulk", StringComparison.Ordinal));
     }
@@ -284,7 +284,7 @@ public sealed class OldCodeSearchTests : IDisposable
 
         var seen = await Look();
         Assert.True(seen.RebootRequired);
-        Assert.StartsWith($"{first}QEMU runs old code (VM 200, VM 201, ", seen.RebootReason, StringComparison.Ordinal);
+        Assert.StartsWith($"{first}QEMU uses outdated libraries (VM 200, VM 201, ", seen.RebootReason, StringComparison.Ordinal);
         Assert.EndsWith("VM 211 and 3 more)", seen.RebootReason, StringComparison.Ordinal);
     }
 

@@ -52,7 +52,7 @@ public sealed class BusyContainerTests : IDisposable
     [InlineData("shut down", true)]
     [InlineData("migrate", true)]
     [InlineData("maintenance", true)]
-    [InlineData("restart the host", true)]
+    [InlineData("reboot the node", true)]
     [InlineData("forced restart", false)]
     [InlineData("forced restart of the host", false)]
     [InlineData("migrate the other", false)]
@@ -64,7 +64,7 @@ public sealed class BusyContainerTests : IDisposable
             "shut down" => new PowerGuest(Id, 600, new(100), On: false),
             "migrate" => new MigrateGuest(Id, 600, new(100), NodeName.Parse("pve2")),
             "maintenance" => new SetMaintenance(Id, 600, Pve1, On: true),
-            "restart the host" => new RebootHost(Id, 600),
+            "reboot the node" => new RebootHost(Id, 600),
             "forced restart" => new RebootGuest(Id, 600, new(100)) { Forced = true },
             "forced restart of the host" => new RebootHost(Id, 600) { Forced = true },
             _ => new MigrateGuest(Id, 600, new(101), NodeName.Parse("pve2")),

@@ -368,15 +368,15 @@ public sealed class HostCommandHandlerTests : IDisposable
     }
 
     [Theory]
-    [InlineData("migrate", false, "Failed the host itself was restarted while pct migrate ran, and the requested state was not reached")]
-    [InlineData("migrate", true, "Succeeded the host itself was restarted meanwhile")]
+    [InlineData("migrate", false, "Failed the host itself was rebooted while pct migrate ran, and the requested state was not reached")]
+    [InlineData("migrate", true, "Succeeded the host itself was rebooted meanwhile")]
     [InlineData("maintenance on", false,
-        "Failed the host itself was restarted while ha-manager crm-command ran, and the requested state was not reached")]
-    [InlineData("maintenance on", true, "Succeeded the host itself was restarted meanwhile")]
-    [InlineData("flag on", false, "Failed the host itself was restarted while ceph osd set ran, and the requested state was not reached")]
+        "Failed the host itself was rebooted while ha-manager crm-command ran, and the requested state was not reached")]
+    [InlineData("maintenance on", true, "Succeeded the host itself was rebooted meanwhile")]
+    [InlineData("flag on", false, "Failed the host itself was rebooted while ceph osd set ran, and the requested state was not reached")]
     [InlineData(
-        "shut down", false, "Failed the host itself was restarted while pct shutdown ran, and the requested state was not reached")]
-    [InlineData("shut down", true, "Succeeded the host itself was restarted meanwhile")]
+        "shut down", false, "Failed the host itself was rebooted while pct shutdown ran, and the requested state was not reached")]
+    [InlineData("shut down", true, "Succeeded the host itself was rebooted meanwhile")]
     public async Task After_a_restart_of_the_host_the_world_says_how_it_went(string name, bool asAsked, string expected)
     {
         var entry = Entry(Job(name));

@@ -40,7 +40,7 @@ public sealed class OtherKindsTests : IAsyncLifetime
 
         host.Write("proc/sys/kernel/random/boot_id", "5f0cbd1e-9d07-4f6c-8b6d-222222222222\n");
         await using var second = RunningAgent.On(host);
-        var report = await server.NextEnd("the restart's report");
+        var report = await server.NextEnd("the reboot's report");
         Assert.Equal((job.Id, JobOutcome.Succeeded, "came back with kernel 6.17.4-1-pve"), (report.Id, report.Outcome, report.Detail));
 
         // Until the agent has the acknowledgement, its report is the answer to a second coming too.

@@ -183,7 +183,7 @@ public sealed class RebootGuestHandlerTests : IDisposable
         var entry = Entry(Job(100));
         entry.Start("another boot", new(before.Pid, 1));
         var end = await Run(Job(100), entry, default, default);
-        Assert.Equal((JobOutcome.Succeeded, "the host itself was restarted meanwhile"), (end.Outcome, end.Detail));
+        Assert.Equal((JobOutcome.Succeeded, "the host itself was rebooted meanwhile"), (end.Outcome, end.Detail));
         Assert.Equal(0, host.Calls("pct"));
     }
 
@@ -192,7 +192,7 @@ public sealed class RebootGuestHandlerTests : IDisposable
     {
         var entry = Entry(Job(100));
         await new RebootGuestHandler(host.Host, null, new(Eventually.Limit), clock, NullLogger.Instance).Run(Job(100), entry, new(() => { }, _ => { }, _ => { }, default), default);
-        Assert.Equal("this machine is no Proxmox VE host and has no guest 100; only the host that runs it can restart it", entry.End!.Detail);
+        Assert.Equal("this machine is no Proxmox VE host and has no guest 100; only the host that runs it can reboot it", entry.End!.Detail);
     }
 
     public static TheoryData<string, bool, bool, int?, bool, bool, bool, string?> Looks => new()
@@ -204,11 +204,11 @@ public sealed class RebootGuestHandlerTests : IDisposable
         { "qm returns before the VM is back", false, false, 0, false, false, false, null },
         { "pct was killed, the guest is back", true, true, null, false, false, false, "Succeeded" },
         { "pct was killed, nothing happened", true, false, null, false, false, false, null },
-        { "and nothing ever will", true, false, null, false, false, true, "Failed timeout: the guest still runs and has not been restarted" },
+        { "and nothing ever will", true, false, null, false, false, true, "Failed timeout: the guest still runs and has not been rebooted" },
         { "pct failed", false, false, 255, false, false, false, "Failed pct reboot: exit code 255: it said nothing" },
-        { "pct failed and it came back", true, true, 255, false, false, false, "Failed pct reboot: exit code 255: it said nothing; the guest did restart" },
-        { "a power loss ended pct with a code", true, false, 143, false, true, false, "Succeeded the host itself was restarted meanwhile" },
-        { "the host is back, the guest not yet", false, false, null, false, true, false, null },
+        { "pct failed and it came back", true, true, 255, false, false, false, "Failed pct reboot: exit code 255: it said nothing; the guest did reboot" },
+        { "a power loss ended pct with a code", true, false, 143, false, true, false, "Succeeded the host itself was rebooted meanwhile" },
+        { "the node is back, the guest not yet", false, false, null, false, true, false, null },
     };
 
     [Theory]
@@ -230,7 +230,7 @@ public sealed class RebootGuestHandlerTests : IDisposable
     private async Task<JobEnd> Run(RebootGuest job, JournalEntry entry, CancellationToken cancelled, CancellationToken stopping)
     {
         var handler = new RebootGuestHandler(host.Host, NodeName.Parse("pve1"), new BoundedReads(Eventually.Limit), clock, NullLogger.Instance);
-        await handler.Run(job, entry, new(() => { }, waitedFor.Add, _ => { }, cancelled), stopping).Within("the restart's end");
+        await handler.Run(job, entry, new(() => { }, waitedFor.Add, _ => { }, cancelled), stopping).Within("the reboot's end");
         return entry.End!;
     }
 }

@@ -35,7 +35,7 @@ public sealed class RebootHostHandlerTests : IDisposable
         var end = await Run();
 
         Assert.Equal(JobOutcome.Failed, end.Outcome);
-        Assert.StartsWith("not restarted: a backup runs on this host", end.Detail);
+        Assert.StartsWith("not rebooted: a backup runs on this host", end.Detail);
         Assert.Equal(0, host.Calls("systemctl"));
     }
 
@@ -102,7 +102,7 @@ public sealed class RebootHostHandlerTests : IDisposable
     {
         host.Command("systemctl", "echo \"$*\" >> $root/systemctl.calls");
         var end = await Run();
-        Assert.Equal((JobOutcome.Failed, "timeout: the machine has not been restarted; it may still be shutting down"), (end.Outcome, end.Detail));
+        Assert.Equal((JobOutcome.Failed, "timeout: the machine has not been rebooted; it may still be shutting down"), (end.Outcome, end.Detail));
     }
 
     [Fact]
@@ -204,7 +204,7 @@ public sealed class RebootHostHandlerTests : IDisposable
         File.Delete(Path.Combine(host.Directory, "proc/sys/kernel/random/boot_id"));
         var end = await Run();
         Assert.Equal((JobOutcome.Failed, 0), (end.Outcome, host.Calls("systemctl")));
-        Assert.EndsWith("cannot be read, so a restart could not be confirmed", end.Detail, StringComparison.Ordinal);
+        Assert.EndsWith("cannot be read, so a reboot could not be confirmed", end.Detail, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -229,7 +229,7 @@ public sealed class RebootHostHandlerTests : IDisposable
     private async Task<JobEnd> Run(JournalEntry entry, bool isProxmox = true, CancellationToken cancelled = default, CancellationToken stopping = default)
     {
         var handler = new RebootHostHandler(host.Host, isProxmox, clock, NullLogger.Instance);
-        await handler.Run(Job, entry, new(() => running++, _ => { }, _ => { }, cancelled), stopping).Within("the restart's end");
+        await handler.Run(Job, entry, new(() => running++, _ => { }, _ => { }, cancelled), stopping).Within("the reboot's end");
         return entry.End!;
     }
 }

@@ -59,7 +59,7 @@ public sealed class ProjectTurnTests : IAsyncLifetime
         var end = await host.Run(job);
 
         Assert.Equal((JobOutcome.Failed, JobCode.ProjectRolledBack, WithBadDb, "books mail"), (end.Outcome, end.Code, Steps, Updated));
-        Assert.Matches("^Project db: Update undone: .*db has stopped.* keep their updates: books, mail.$", end.Detail);
+        Assert.Matches("^Project db: Update rolled back: .*db has stopped.* keep their updates: books, mail.$", end.Detail);
         Assert.Equal(("books mail", "db"), (Projects(end, "packages"), Projects(end, "failed")));
         Assert.Equal("db:latest", (string?)JsonNode.Parse(end.StandardOutput)!["applications"]![0]!["origin"]);
         Assert.Equal((false, false), (end.Evidence!.RolledBack, end.Evidence.LeavesWorse()));

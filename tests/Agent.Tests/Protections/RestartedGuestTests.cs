@@ -88,7 +88,7 @@ public sealed class RestartedGuestTests : IDisposable
         var entry = new JobJournal(host.Host, clock).Add(job);
         var node = new PveNode(host.Host, NodeName.Parse("pve1"), new(Eventually.Limit), clock, default);
         using var handler = new ProtectionHandler(host.Host, node, null!, null!, clock);
-        await handler.Run(job, entry, new(() => { }, _ => whileWaiting(), _ => { }, default), default).Within("the probes");
+        await handler.Run(job, entry, new(() => { }, _ => whileWaiting(), _ => { }, default), default).Within("the health checks");
         return entry.End!;
     }
 }

@@ -34,12 +34,12 @@ public sealed class RebootCheckTests
         host.Command("systemctl", ": >$root/asked");
 
         var first = Run(shutdown.Token);
-        await Eventually.Until(() => File.Exists($"{host.Directory}/asked"), "the restart");
+        await Eventually.Until(() => File.Exists($"{host.Directory}/asked"), "the reboot");
         await shutdown.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
         host.Write("proc/sys/kernel/random/boot_id", "5f0cbd1e-9d07-4f6c-8b6d-222222222222\n");
         host.Write("state", state);
-        await Run(default).Within("the probes");
+        await Run(default).Within("the health checks");
 
         Assert.Equal((code is null ? JobOutcome.Succeeded : JobOutcome.Failed, code), (entry.End!.Outcome, entry.End.Code));
         Assert.Contains(entry.End.Evidence!.Before!, probe => probe is { Name: "unit web.service", Problem: null });
@@ -111,6 +111,6 @@ public sealed class RebootCheckTests
         });
 
         Assert.Equal(JobOutcome.Succeeded, entry.End!.Outcome);
-        Assert.EndsWith("could not be probed before the restart: no answer", entry.End.Warning);
+        Assert.EndsWith("could not be checked before the restart: no answer", entry.End.Warning);
     }
 }

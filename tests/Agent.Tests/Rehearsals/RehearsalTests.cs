@@ -37,7 +37,7 @@ public sealed class RehearsalTests(RehearsalLab lab) : IClassFixture<RehearsalLa
 
     [Theory]
     [Long]
-    [InlineData("", "touch /broken", JobCode.RehearsalFailed, "the copy is worse after the update: command test ! -e /broken")]
+    [InlineData("", "touch /broken", JobCode.RehearsalFailed, "the copy failed its health checks after the update: command test ! -e /broken")]
     [InlineData("", "exit 100", JobCode.RehearsalFailed, "the installation failed on the copy: exit code 100")]
     [InlineData("more=", "", JobCode.NoCopy, "the script has not downloaded")]
     [InlineData("""more=',"release":{"obstacles":[{"message":"No room.","blocks":true}]}'""", "", JobCode.UpgradeBlocked, "No room.")]

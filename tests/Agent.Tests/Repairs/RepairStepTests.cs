@@ -65,7 +65,7 @@ public sealed class RepairStepTests
 
         Assert.Equal(reason is null ? JobCode.RolledBack : JobCode.ProbeFailed, report.Code);
         Assert.Equal(reason is null, host.Trace.Contains("rollback", StringComparison.Ordinal));
-        Assert.Contains(reason ?? "Update undone", report.Detail);
+        Assert.Contains(reason ?? "Update rolled back", report.Detail);
     }
 
     [Fact]

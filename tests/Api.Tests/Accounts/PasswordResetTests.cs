@@ -34,7 +34,7 @@ public sealed class PasswordResetTests
         var files = Directory.GetFiles(data.Path).Order().ToArray();
 
         var first = await Run(0, "reset-password", "Admin");
-        Assert.Contains("The second factor is still needed", first, StringComparison.Ordinal);
+        Assert.Contains("Two-factor authentication is still needed", first, StringComparison.Ordinal);
         var needsCode = await Waiting.Until(() => SignIn(PasswordIn(first)), answer => answer.Status is not 429, "the end of the lock-out");
         Assert.True(TimeProvider.System.GetElapsedTime(lockedOutAt) < lockedOutFor - TimeSpan.FromSeconds(1), "It ended by itself.");
         Assert.Equal("second-factor-required", needsCode.Text("code"));

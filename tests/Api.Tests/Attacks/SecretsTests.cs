@@ -44,7 +44,7 @@ public sealed class SecretsTests(TalkativeServer talkative) : IClassFixture<Talk
         (string What, string Secret)[] secrets =
         [
             ("a password", TalkativeServer.Password), ("a wrong password", "but nearly the right one"), ("a password in the wrong field", "a password typed as the name"),
-            ("a person's token", signedIn.Text("access_token")), ("a refresh token", signedIn.Text("refresh_token")), ("a renewed token", renewed.Text("access_token")),
+            ("a user's token", signedIn.Text("access_token")), ("a refresh token", signedIn.Text("refresh_token")), ("a renewed token", renewed.Text("access_token")),
             ("an agent's token", agent.Text("access_token")), ("an agent's refresh token", agent.Text("refresh_token")), ("an agent's renewed token", agentRenewed.Text("access_token")),
             ("a connected agent's token", host.AccessToken), ("its refresh token", host.RefreshToken),
             ("a device code", code.Text("device_code")), ("what was meant as a token", "not-a-token-but-meant-as-one"),

@@ -66,7 +66,7 @@ public sealed class CampaignTests(SharedServer shared)
         var busy = Assert.Single(node.GetProperty("gates").EnumerateArray(), gate => gate.GetProperty("verdict").GetString() is not "pass");
         Assert.Equal(("tasks", "pve1 is busy: backup of CT 100."), (busy.GetProperty("name").GetString(), busy.GetProperty("reason").GetString()));
         var move = Assert.Single(node.GetProperty("guests").EnumerateArray());
-        Assert.Equal(("shutdown", "There is no other host to move to."),
+        Assert.Equal(("shutdown", "There is no other node to migrate to."),
             (move.GetProperty("way").GetString(), move.GetProperty("reason").GetString()));
         Assert.Equal(0, (await shared.Admin.Get(Path(host))).Is(200).Json.GetArrayLength());
         Assert.True(host.HasNoJob());

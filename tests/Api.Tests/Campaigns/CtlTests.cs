@@ -18,10 +18,10 @@ public sealed class CtlTests(SharedServer shared)
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         await host.Connect(shared.Server.Url);
         var report = Some.Healthy(host);
-        var seen = report.Host! with { RebootRequired = true, RebootReason = "QEMU runs old code (VM 200)" };
+        var seen = report.Host! with { RebootRequired = true, RebootReason = "QEMU uses outdated libraries (VM 200)" };
         await host.ReportInventory(report with { Host = seen });
         var (_, said) = await Ctl("campaign", "plan", host.Cluster.Value, "--mode", "apply");
-        Assert.Contains("Restart expected (QEMU runs old code (VM 200))", said, StringComparison.Ordinal);
+        Assert.Contains("Reboot expected (QEMU uses outdated libraries (VM 200))", said, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -84,10 +84,10 @@ public sealed class CtlTests(SharedServer shared)
         var (cluster, path) = (host.Cluster.Value, $"/api/clusters/{host.Cluster}/campaigns");
         await host.Connect(shared.Server.Url);
         await Report();
-        Assert.Contains("1. pve1: emptied for you", (await Ctl("rolling-update", "plan", cluster, "--by-hand")).Said,
+        Assert.Contains("1. pve1: drained for you", (await Ctl("rolling-update", "plan", cluster, "--by-hand")).Said,
             StringComparison.Ordinal);
         var later = new { mode = "apply", by_hand = true, start_at = DateTimeOffset.UtcNow.AddDays(1) };
-        Assert.Contains("waits for a person", (await shared.Admin.PostJson($"{path}/planned", later)).Is(400).Body,
+        Assert.Contains("waits for a user", (await shared.Admin.PostJson($"{path}/planned", later)).Is(400).Body,
             StringComparison.Ordinal);
 
         using var stop = new CancellationTokenSource();
@@ -127,11 +127,11 @@ public sealed class CtlTests(SharedServer shared)
         await host.ReportInventory(Some.Healthy(host, Some.Container()));
         var (code, said) = await Ctl("rolling-update", "plan", host.Cluster.Value);
         Assert.Equal(0, code);
-        Assert.Contains("Guests are not updated, only hosts. To update them too, add --guests all.", said, StringComparison.Ordinal);
-        Assert.Contains("Restart not known (check the host for updates first). If it restarts: 1 guest is down", said,
+        Assert.Contains("Guests are not updated, only nodes. To update them too, add --guests all.", said, StringComparison.Ordinal);
+        Assert.Contains("Reboot not known (check the node for updates first). If it reboots: 1 guest is down", said,
             StringComparison.Ordinal);
         Assert.Contains("1. pve1: 3 updates", said, StringComparison.Ordinal);
-        Assert.Contains("There is no other host to move to.", said, StringComparison.Ordinal);
+        Assert.Contains("There is no other node to migrate to.", said, StringComparison.Ordinal);
 
         using var stop = new CancellationTokenSource();
         var reports = Task.Run(async () =>
@@ -150,7 +150,7 @@ public sealed class CtlTests(SharedServer shared)
         await host.Report(Some.Success(job));
         Assert.Equal(0, await start.Exit());
         await stop.CancelAsync();
-        Assert.Contains("pve1      update host    Updating pve1.", start.Log, StringComparison.Ordinal);
+        Assert.Contains("pve1      update node    Updating pve1.", start.Log, StringComparison.Ordinal);
         Assert.Contains("completed: pve1 done", start.Lines[^1], StringComparison.Ordinal);
 
         var (watched, told) = await Ctl("campaign", "watch", host.Cluster.Value);
@@ -214,7 +214,7 @@ public sealed class CtlTests(SharedServer shared)
     [Fact]
     public void A_plan_is_broken_between_words_and_keeps_its_indents_at_80_columns()
     {
-        const string Twice = "Stopped and moved twice, about 1 min each time (longer if disks are copied).";
+        const string Twice = "Stopped and migrated twice, about 1 min each time (longer if disks are copied).";
         var guests = Enumerable.Range(100, 12)
             .Select(vmid => $$"""{"vmid":{{vmid}},"name":"container-{{vmid}}","kind":"moved-twice","text":"{{Twice}}"}""");
         var plan = NannyOrleans.Ctl.Answer.Parse<CampaignPlan>($$"""
@@ -229,7 +229,7 @@ public sealed class CtlTests(SharedServer shared)
         console.Write(PlanView.Of(plan, 80));
 
         var lines = output.ToString().TrimEnd().Split('\n');
-        Assert.Equal("   Restart expected (new kernel). 12 containers go down twice.", lines[3]);
+        Assert.Equal("   Reboot expected (new kernel). 12 containers go down twice.", lines[3]);
         Assert.Equal(3, lines.Count(line => line.StartsWith("     container-", StringComparison.Ordinal)));
         Assert.All(lines[3..], line => Assert.StartsWith("   ", line));
     }

@@ -47,7 +47,7 @@ public sealed class CtlPartsTests
     {
         var watched = new TaskSeen(Read<TaskView>("""{"name":"shop","status":"succeeded","evidence":{"watched":["unit shop.service"]}}"""));
         var other = new TaskSeen(Read<TaskView>("""{"name":"files","status":"succeeded","evidence":{}}"""));
-        Assert.StartsWith("A second round of probes follows the update of shop. ", TaskNotes.OfSecondRound([other, watched]));
+        Assert.StartsWith("A second health check follows the update of shop. ", TaskNotes.OfSecondRound([other, watched]));
         Assert.Null(TaskNotes.OfSecondRound([other]));
     }
 

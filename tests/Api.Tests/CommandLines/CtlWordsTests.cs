@@ -117,7 +117,7 @@ public sealed class CtlWordsTests
              "reason":"Its updates are not known: it is stopped."},
              "restart":{"state":"unknown","code":"not-checked","summary":"not known","reason":"Check it for updates."}}}
             """);
-        Assert.Equal(["4", "2", "needs work: last installation failed"], Joined(Cells(MachineCommands.Columns, failed))[^3..]);
+        Assert.Equal(["4", "2", "needs attention: last installation failed"], Joined(Cells(MachineCommands.Columns, failed))[^3..]);
         Assert.Equal(["?", "?", "not checked: it is stopped"], Joined(Cells(MachineCommands.Columns, stopped))[^3..]);
     }
 

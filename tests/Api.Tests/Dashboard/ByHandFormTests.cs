@@ -17,9 +17,9 @@ public sealed class ByHandFormTests
     }
 
     [Theory]
-    [InlineData(CampaignStatus.Running, null, Powers.All, "You may upgrade and restart pve1 now.", "go on")]
-    [InlineData(CampaignStatus.Running, null, Powers.Operate, "A person who may approve", null)]
-    [InlineData(CampaignStatus.Paused, "nodes", Powers.All, "Do not restart pve1 now", "go on")]
+    [InlineData(CampaignStatus.Running, null, Powers.All, "You may upgrade and reboot pve1 now.", "go on")]
+    [InlineData(CampaignStatus.Running, null, Powers.Operate, "A user who may approve", null)]
+    [InlineData(CampaignStatus.Paused, "nodes", Powers.All, "Do not reboot pve1 now", "go on")]
     [InlineData(CampaignStatus.Aborting, "online", Powers.All, "The end waits for pve1", "Stop waiting")]
     public async Task The_note_says_what_the_person_may_do(CampaignStatus status, string? gate, Powers powers, string text, string? button)
     {

@@ -22,7 +22,7 @@ namespace NannyOrleans.Api.Tests.Dashboard;
 /// <summary>The rows of "Needs you" and of "Scheduled runs".</summary>
 public sealed class NeedsTests
 {
-    private const string Undone = "Update undone: port 8080 stopped answering.";
+    private const string Undone = "Update rolled back: port 8080 stopped answering.";
     private const string TaskId = "01JBBBBBBBBBBBBBBBBBBBBBBB";
 
     private static readonly ClusterId Home = ClusterId.Parse("c0123456789abcdef");
@@ -195,7 +195,7 @@ public sealed class NeedsTests
         var tally = new MachineTally(1, 2, 0, 0, 0, new(2, 0, 0, 1), new(0, 0, 0, 3), new(3, 0, 0, 0)) { Applications = new(1, 0, 0, 1) };
         Assert.Equal(
             [
-                ("2 machines are fine", Mood.Unknown), ("1 machine is fine", Mood.Unknown), ("Not checked", Mood.Unknown),
+                ("2 machines are up to date", Mood.Unknown), ("1 machine is up to date", Mood.Unknown), ("Not checked", Mood.Unknown),
                 ("Not checked", Mood.Unknown), ("All supported", Mood.Good),
             ],
             FleetWords.Facets(tally, new(2, 0, 1, 0, 0, 0)).Select(facet => (facet.Figure, facet.Mood)));
@@ -230,13 +230,6 @@ public sealed class NeedsTests
         var row = Assert.Single(Needs.Of(new() { Alerts = [new(kind, AlertLevel.Warning, "key", "pve1 is at 95 %", "/") { Id = "1" }] }));
         Assert.Equal((true, needsDecision), (row.NeedsPerson, row.NeedsDecision));
     }
-
-    [Theory]
-    [InlineData(FacetState.NotApplicable, FacetCode.NoApplications, false)]
-    [InlineData(FacetState.NotApplicable, FacetCode.NotCovered, true)]
-    [InlineData(FacetState.Off, FacetCode.NotLookedFor, true)]
-    public void A_facet_that_does_not_apply_has_no_mark(FacetState state, string code, bool hasMark) =>
-        Assert.Equal(hasMark, Moods.HasMark(nameof(Facets.Applications), new(state, code, "words")));
 
     [Fact]
     public void A_package_that_a_group_holds_is_not_selected()

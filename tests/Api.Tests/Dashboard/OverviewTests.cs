@@ -24,7 +24,7 @@ public sealed class OverviewTests
         Assert.Contains("Checking 23 machines", page);
         Assert.Contains("No machine is checked yet", page);
         Assert.Contains("No history yet", page);
-        Assert.Contains("Nothing needs you", page);
+        Assert.Contains("Nothing needs attention", page);
         Assert.DoesNotMatch(@">\s*0[ %<]", page);
         Assert.DoesNotContain("incomplete", page);
         Assert.DoesNotContain("Get started", page);
@@ -40,7 +40,7 @@ public sealed class OverviewTests
     {
         var page = await Draw(failing);
         Assert.Contains("This page is incomplete", page);
-        Assert.Equal(failing is not "/api/attention", page.Contains("Nothing needs you", StringComparison.Ordinal));
+        Assert.Equal(failing is not "/api/attention", page.Contains("Nothing needs attention", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class OverviewTests
     {
         var page = await Draw(failing: "nothing", problem: "\"The server could not read: machines.\"");
         Assert.Contains("could not read: machines", page);
-        Assert.DoesNotContain("Nothing needs you", page);
+        Assert.DoesNotContain("Nothing needs attention", page);
     }
 
     [Theory]
@@ -58,7 +58,7 @@ public sealed class OverviewTests
     {
         var page = await Draw(failing: "nothing", search);
         Assert.Contains(words, page);
-        Assert.DoesNotContain("Nothing needs you", page);
+        Assert.DoesNotContain("Nothing needs attention", page);
     }
 
     [Fact]

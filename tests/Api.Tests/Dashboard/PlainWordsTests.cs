@@ -14,7 +14,7 @@ public sealed class PlainWordsTests
 
     [Theory]
     [InlineData("It is on git.lan. If you trust that server, add it to the setting NANNY_Forges__ScriptServers.", "It is on git.lan.")]
-    [InlineData("Old code runs: ssh. Restart them, or the whole machine. Debian 11 has ended.", "Old code runs: ssh. Debian 11 has ended.")]
+    [InlineData("Outdated libraries are in use: ssh. Restart them, or the whole machine. Debian 11 has ended.", "Outdated libraries are in use: ssh. Debian 11 has ended.")]
     [InlineData("Check it for updates.", "Check it for updates.")]
     public void An_auditor_reads_the_cause_without_the_cure(string reason, string cause) => Assert.Equal(cause, ReportCauses.Of(reason));
 }

@@ -51,7 +51,7 @@ public sealed class ReleaseUpgradeTests
     [InlineData("removes-more broke", "Failed on a copy", null)] // the plan that would be sent is not the one that is shown
     [InlineData("worked broke plan", "Failed on a copy", "2")]
     [InlineData("broke cancelled plan", "Failed on a copy", "2")]
-    [InlineData("worked undone", "Undone", null)]
+    [InlineData("worked undone", "Rolled back", null)]
     [InlineData("worked undone held", "Held", null)]
     [InlineData("worked undone plan", "Not tried on a copy", "2")]
     [InlineData("worked upgraded", "No plan yet", null)] // and rolled back by hand: it has Debian 11 again

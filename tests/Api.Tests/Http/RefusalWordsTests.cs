@@ -15,7 +15,7 @@ public sealed class RefusalWordsTests(SharedServer shared)
         Assert.Equal("This token may only view, as its scope says; this needs the permission to administer.",
             await Refused(program.Get("/api/people")));
         Assert.Equal(
-            "A person must sign in for this. A token for programs is not accepted.", await Refused(program.Get("/api/tokens")));
+            "A user must sign in for this. A token for programs is not accepted.", await Refused(program.Get("/api/tokens")));
         Assert.StartsWith("This token may only view and operate,", await Refused((await TokenFor("operate", "view")).Get("/api/audit")),
             StringComparison.Ordinal);
     }
@@ -45,7 +45,7 @@ public sealed class RefusalWordsTests(SharedServer shared)
         var program = await TokenFor("view", "operate", "approve", "administer", "force");
         Assert.Contains("A token for programs is not accepted. Use nannyctl login", await Approve(program), StringComparison.Ordinal);
         Assert.Equal(
-            "Only an administrator of all clusters can approve or deny a host.", await Approve(await shared.SignIn(("operator", null))));
+            "Only an administrator of all clusters can approve or deny a node.", await Approve(await shared.SignIn(("operator", null))));
 
         Task<string?> Approve(Caller caller) =>
             Refused(caller.PostForm("/device", ("user_code", asked.Text("user_code")), ("decision", "approve")));

@@ -108,7 +108,7 @@ public sealed class HttpsServerTests : IDisposable
     private async Task Nannyctl_asks_and_remembers(Caller admin, string fingerprint)
     {
         var ctl = $"NANNY_TOKEN={admin.Token} NANNY_URL={Secure} exec {BuiltProgram.Of("Ctl")}";
-        Assert.Contains("To check its authority, run: nannyctl login", (await Run($"{ctl} server")).Said, StringComparison.Ordinal);
+        Assert.Contains("To check its CA, run: nannyctl login", (await Run($"{ctl} server")).Said, StringComparison.Ordinal);
         var unasked = await Run($"{ctl} login </dev/null");
         Assert.Equal(2, unasked.Code);
         Assert.Matches($"(?s){fingerprint}.*add --authority", unasked.Said);

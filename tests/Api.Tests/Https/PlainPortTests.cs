@@ -87,7 +87,7 @@ public sealed class PlainPortTests : IDisposable
     [InlineData("http://nanny:8090", false, true, true)]
     [InlineData("https://nanny", false, true, true)] // a proxy that may come by the plain port
     public void Only_who_has_another_way_in_closes_it(string called, bool isByPlainPort, bool isBrowser, bool isRefused) => Assert.Equal(
-        isRefused ? "You may be using the plain port yourself. Sign in at https://nanny:8443/, and close it there." : null,
+        isRefused ? "You may be using the HTTP port yourself. Sign in at https://nanny:8443/, and close it there." : null,
         PlainPortRules.LocksOut(BothPorts, new(called), isByPlainPort, isBrowser)?.Message);
 
     [Fact]
@@ -95,12 +95,12 @@ public sealed class PlainPortTests : IDisposable
     {
         Assert.Null(PlainPortRules.CutsOff([("pve1", false)]));
         Assert.Matches(
-            @"^These agents use the plain port: pve2\. .* may need the plain port: pve3\.$",
+            @"^These agents use the HTTP port: pve2\. .* may need the HTTP port: pve3\.$",
             PlainPortRules.CutsOff([("pve1", false), ("pve2", true), ("pve3", null)])?.Message);
     }
 
     [Theory]
-    [InlineData(Role.Administrator, true, "http://localhost", "Close the plain port")] // the address of the drawn page
+    [InlineData(Role.Administrator, true, "http://localhost", "Close the HTTP port")] // the address of the drawn page
     [InlineData(Role.Administrator, true, "https://localhost:8443", "Go to HTTPS")]
     [InlineData(Role.Administrator, false, null, null)]
     [InlineData(Role.Operator, true, "http://localhost", null)]

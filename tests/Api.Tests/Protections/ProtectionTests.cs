@@ -41,7 +41,7 @@ public sealed class ProtectionTests(SharedServer shared)
         (await shared.Admin.PostJson(remove, new { name = spare.Name })).IsProblem(409, "unsupported-job");
 
         await host.ReportInventory(Some.Inventory(host, guest) with { Capabilities = Capability.All });
-        Assert.Contains("can then no longer be undone", (await shared.Admin.Get(points)).Body);
+        Assert.Contains("can then no longer be rolled back", (await shared.Admin.Get(points)).Body);
         (await shared.Admin.PostJson(remove, new { name = "" })).Is(400);
         (await shared.Admin.PostJson(remove, new { name = "mine" })).IsProblem(409, "no-restore-point");
         (await shared.Admin.PostJson(remove, new { name = kept.Name })).IsProblem(409, "restore-point-needed");

@@ -81,7 +81,7 @@ public sealed class HostRebootTests(SharedServer shared) : IAsyncLifetime
         var id = (await Reboot(shared.Admin, hosts[0])).Is(202).Text("id");
         down.Add("pve3"); // which had quorum when it was asked for
         await hosts[0].Report(Some.Success(patch));
-        var ended = await Waiting.Until(() => shared.Admin.Get($"/api/reboots/{id}"), reboot => reboot.Text("status") is "failed", "the restart to be refused");
+        var ended = await Waiting.Until(() => shared.Admin.Get($"/api/reboots/{id}"), reboot => reboot.Text("status") is "failed", "the reboot to be refused");
         Assert.Equal("cluster-not-ready", ended.Json.GetProperty("failure").GetProperty("code").GetString());
         Assert.True(hosts[0].HasNoJob());
     }

@@ -42,10 +42,10 @@ public sealed class ServiceRestartTests(SharedServer shared)
         Assert.Equal((started.Text("operation_id"), "succeeded"), (task.Text("operation_id"), task.Text("status")));
         Assert.Equal("[]", (await shared.Admin.Get($"/api/patches?agent_id={web}&mode=apply")).Is(200).Body);
         var page = await Page(task);
-        Assert.All(["Restarted services of", "nginx", "mariadb. Restart the machine"], text => Assert.Contains(text, page));
+        Assert.All(["Restarted services of", "nginx", "mariadb. Reboot the machine"], text => Assert.Contains(text, page));
         Assert.DoesNotContain("install", page);
         Assert.Equal(
-            ["Restarted services: nginx.", "These services still run old code: mariadb. Restart the machine when you can."], Notes(task));
+            ["Restarted services: nginx.", "These services still use outdated libraries: mariadb. Reboot the machine when you can."], Notes(task));
     }
 
     [Theory]

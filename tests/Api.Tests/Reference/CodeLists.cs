@@ -23,13 +23,13 @@ internal static class CodeLists
         new()
         {
             ["pve-container-too-old"] = new(
-                "It blocks. A host of the cluster would not start the new release, or its version of `pve-container` is not known. "
+                "It blocks. A node of the cluster would not start the new release, or its version of `pve-container` is not known. "
                 + "Debian 13 needs 5.3.1 on Proxmox VE 8, and 6.0.10 on Proxmox VE 9. Debian 12 needs 5.0.0. A rehearsal can run in "
                 + "spite of it.",
                 "Update that host. If the version is not known, install or upgrade its agent."),
             ["nesting-missing"] = new(
                 "It blocks. The container does not have the feature `nesting`. Services of the new release can fail without it.",
-                "Run the command in the message, and restart the container. Nesting weakens the isolation of a privileged container, so "
+                "Run the command in the message, and reboot the container. Nesting weakens the isolation of a privileged container, so "
                 + "it is never set for you."),
             ["no-protection"] = new(
                 "It blocks. Neither a snapshot nor a backup can be made.",
@@ -179,7 +179,7 @@ internal static class CodeLists
                 "A warning for Debian 13. The time zone has an old name, such as `US/Eastern`.",
                 "Use a name such as `America/New_York`, or install `tzdata-legacy`."),
             ["tmp-in-memory"] = new(
-                "A warning for Debian 13. `/tmp` is kept in memory after the restart.",
+                "A warning for Debian 13. `/tmp` is kept in memory after the reboot.",
                 "For large files there, run `systemctl mask tmp.mount`."),
         })
     {
@@ -196,15 +196,15 @@ internal static class CodeLists
         "Conditions of a rolling update",
         "a condition",
         "Each text says when its condition is met. If that is not known, it counts as not met. A rolling update waits for a condition "
-        + "for up to `limits.gate_seconds`, and then halts. If waiting can't help, it halts at once. The restart of a single host has "
+        + "for up to `limits.gate_seconds`, and then halts. If waiting can't help, it halts at once. The reboot of a single host has "
         + "its conditions in `gates`.",
         new()
         {
             ["report"] = new("The host has reported within twice its report interval, and its clock is off by less than a minute."),
             ["quorum"] = new("The cluster has quorum."),
             ["votes"] = new(
-                "The cluster keeps its quorum without this host. The votes of corosync and the QDevice are counted, not the hosts."),
-            ["nodes"] = new("No other host is down, in an unknown state, restarting or in maintenance mode."),
+                "The cluster keeps its quorum without this node. The votes of corosync and the QDevice are counted, not the nodes."),
+            ["nodes"] = new("No other host is down, in an unknown state, rebooting or in maintenance mode."),
             ["ha"] = new("HA's manager works, and nothing is in an error state."),
             ["ha-pinned"] = new(
                 "No HA service is bound to this host.",
@@ -223,12 +223,12 @@ internal static class CodeLists
             ["tasks"] = new(
                 "No backup, migration or replication runs on the host. Before its guests leave, none of their backup jobs is due within "
                 + "15 minutes. A job that runs again within two hours does not count."),
-            ["backup-server"] = new("The restart stops no busy Backup Server."),
-            ["qdevice"] = new("The restart stops no QDevice that a cluster needs, and the cluster's own QDevice is not being restarted."),
-            ["fleet"] = new("It is known which Backup Servers and QDevices the restart would stop."),
+            ["backup-server"] = new("The reboot stops no busy Backup Server."),
+            ["qdevice"] = new("The reboot stops no QDevice that a cluster needs, and the cluster's own QDevice is not being rebooted."),
+            ["fleet"] = new("It is known which Backup Servers and QDevices the reboot would stop."),
             ["room"] = new("Proxmox VE names a host to which each running guest can move, and there is enough memory for it."),
             ["guests"] = new(
-                "The state of each guest is known, and none is locked or paused, needs its snapshot, or has started on the emptied host.",
+                "The state of each guest is known, and none is locked or paused, needs its snapshot, or has started on the drained host.",
                 "The reason names the guest, and what helps."),
             ["groups"] = new("The limits of their groups allow the host's guests to leave."),
             ["agent"] = new("The host's agent is version 0.1 or later."),
@@ -237,18 +237,18 @@ internal static class CodeLists
             ["releases"] = new("No guest would move to an older release of Proxmox VE, also not when maintenance mode ends."),
             ["upgrade"] = new(
                 "After you were told to upgrade the host: HA would move no guest back to an older release, dpkg has finished, and no "
-                + "restart is pending."),
+                + "reboot is pending."),
             ["packages"] = new("With `by_hand`: no package is half installed on the host."),
-            ["other-work"] = new("With `by_hand`: no update or restart that was started earlier is still open on a host."),
+            ["other-work"] = new("With `by_hand`: no update or reboot that was started earlier is still open on a host."),
             ["maintenance"] = new(
-                "With `by_hand`: the emptied host is still in HA's maintenance mode.",
+                "With `by_hand`: the drained host is still in HA's maintenance mode.",
                 "Run `ha-manager crm-command node-maintenance enable HOST`."),
             ["look"] = new("With `by_hand`: the server has checked the conditions lately."),
-            ["online"] = new("After your work: the host reports, and has quorum."),
-            ["restart"] = new("After your work: the host needs no restart."),
+            ["online"] = new("After your work: the node reports, and has quorum."),
+            ["restart"] = new("After your work: the host needs no reboot."),
             ["release"] = new("After your work: the host names its release of Proxmox VE."),
-            ["restarts"] = new("No other host is being restarted, and no rolling update restarts daemons of Ceph."),
-            ["probes"] = new("The probes of the host's guests have ended, or their time is over."),
+            ["restarts"] = new("No other node is being restarted, and no rolling update restarts daemons of Ceph."),
+            ["probes"] = new("The health checks of the host's guests have ended, or their time is over."),
             ["home"] = new("HA has brought the host's guests back."),
             ["server"] = new("A guest of the host in which this server runs starts at boot.", "Turn on Start at boot for that guest."),
             ["window"] = new("The window stays open long enough."),
@@ -404,15 +404,15 @@ internal static class CodeLists
                 "Status 409. A cluster can have only one rolling update at a time. An upgrade check starts only while that waits for "
                 + "you."),
             ["host-by-hand"] = new(
-                "Status 409. A rolling update keeps a host of this cluster emptied for a person. Try again when it has gone on."),
-            ["nothing-to-skip"] = new("Status 409. The rolling update has not halted at that guest or host."),
+                "Status 409. A rolling update keeps a node of this cluster emptied for a user. Try again when it has gone on."),
+            ["nothing-to-skip"] = new("Status 409. The rolling update has not halted at that guest or node."),
             ["unsafe-to-skip"] = new(
                 "Status 409. It is not safe to go on without this host. Remove the cause that the message names and resume, or end the "
                 + "rolling update."),
             ["planned-already"] = new("Status 409. A rolling update is already planned for this cluster and time."),
             ["started-already"] = new("Status 409. The planned rolling update has started, so it can't be cancelled."),
             ["kernel-pinned"] = new("Status 409. A rolling update can't be resumed while the old kernel is pinned for one boot."),
-            ["not-worse"] = new("Status 409. The machine is not worse since an update, so there is nothing to probe or accept."),
+            ["not-worse"] = new("Status 409. The machine is not unhealthy since an update, so there is nothing to health check or accept."),
             ["circle"] = new("Status 409. Groups or schedules conflict with each other. The message names them."),
             ["in-use"] = new("Status 409. Groups or schedules conflict with each other. The message names them."),
             ["name-taken"] = new("Status 409. Groups or schedules conflict with each other. The message names them."),
@@ -438,7 +438,7 @@ internal static class CodeLists
             ["release-unread"] = new("Status 409. Paid support needs a known release."),
             ["not-an-image"] = new("Status 409. `update_image` is only for a container made from an image."),
             ["services-on-host"] = new(
-                "Status 409. Services of a Proxmox VE host are never restarted. Restart the host, or run a rolling update."),
+                "Status 409. Services of a Proxmox VE node are never restarted. Reboot the node, or run a rolling update."),
             ["update-under-way"] = new(
                 "Status 409. A rollback was asked for during an update or rehearsal, or a second release upgrade during the first. Wait, "
                 + "or cancel that task."),
@@ -449,7 +449,7 @@ internal static class CodeLists
             ["older-release"] = new("Status 503. A silo still runs the release before. Finish the upgrade."),
             ["reports-busy"] = new("Status 503. Other large reports are being sent. Try again in a minute."),
             ["full"] = new("Status 503. The server has as many agents as its `LimitNOFILE` allows."),
-            ["agents-on-plain-port"] = new("Agents still use the plain port.", "Move them to HTTPS, or close it with `force`."),
+            ["agents-on-plain-port"] = new("Agents still use the HTTP port.", "Move them to HTTPS, or close it with `force`."),
             ["downloads-off"] = new("Status 409. The downloads of advisories are switched off."),
         })
     {

@@ -20,7 +20,7 @@ internal static class LimitsPage
             new("Pause after a failed automatic check", "UpdateChecks.AfterFailure"),
             new("Pause after a refused automatic check", "UpdateChecks.AfterRefusal"),
             new("Automatic checks at once on one host", "NodeMachine.ChecksAtOnce"),
-            new("Time before its end from which a release needs work", "MachineVerdict.DaysAhead", "days"),
+            new("Time before its end from which a release needs attention", "MachineVerdict.DaysAhead", "days"),
             new("Time for which a deleted guest is listed", "DepartedGuest.Kept"),
             new("Time for which each sample of load and memory is kept", "MetricsRing.Kept"),
             new("Time for which their averages are kept", "MetricsRollup.Kept"),
@@ -29,13 +29,13 @@ internal static class LimitsPage
             new("Your own tags on a machine", "AgentChanges.MaxTags"),
             new("A tag", "AgentChanges.MaxTag", "characters"),
             new("A machine's notes", "AgentChanges.MaxNotes", "characters"),
-            new("Services, and programs, with old code that are listed for a machine", "OldCode.MaxNames"),
+            new("Services, and programs, with outdated libraries that are listed for a machine", "OldCode.MaxNames"),
         ],
         ["Tasks"] =
         [
             new("An update, by default", "PatchOrder.UsualTimeoutSeconds", "seconds"),
             new("A release upgrade or a rehearsal, by default", "PatchOrder.LongTimeoutSeconds", "seconds"),
-            new("A restart, by default", "OperationTarget.UsualRebootSeconds", "seconds"),
+            new("A reboot, by default", "OperationTarget.UsualRebootSeconds", "seconds"),
             new("The wait for a locked guest, by default", "PatchOrder.UsualWaitSeconds", "seconds"),
             new("The longest time that you can give a task", "PatchRequest.MaxSeconds", "seconds"),
             new("A diagnosis", "OperationTarget.DiagnosisSeconds", "seconds"),
@@ -58,7 +58,7 @@ internal static class LimitsPage
         ],
         ["Holds"] =
         [
-            new("Holds that people make", "PackageExceptions.MaxCount"),
+            new("Holds that users make", "PackageExceptions.MaxCount"),
             new("Names in all these holds", "PackageExceptions.MaxNames"),
             new("Names in all holds of rollbacks; beyond it, a rollback holds all packages of its machine",
                 "PackageExceptions.MaxRollbackNames"),
@@ -70,7 +70,7 @@ internal static class LimitsPage
         ["Protection and applications"] =
         [
             new("Scopes with a protection", "ProtectionScopes.MaxCount"),
-            new("Your own probes of a guest", "Protection.MaxProbes"),
+            new("Your own health checks of a guest", "Protection.MaxProbes"),
             new("Services in `never_restart` of one scope", "Protection.MaxNeverRestart"),
             new("The same in all scopes of a machine; with more, none of its services is restarted", "ServiceRestart.MaxNever"),
             new("The least time for which the snapshot before a release upgrade is kept", "ProtectionScopes.ReleaseKeepDays", "days"),
@@ -84,11 +84,11 @@ internal static class LimitsPage
             new("`gate_seconds`, by default: the wait for a condition", "StepLimits.GateSeconds", "seconds"),
             new("`patch_seconds`, by default: the update of a host, or of its guests", "StepLimits.PatchSeconds", "seconds"),
             new("`drain_seconds`, by default: guests leave, or come home", "StepLimits.DrainSeconds", "seconds"),
-            new("`reboot_seconds`, by default: a host's restart", "StepLimits.RebootSeconds", "seconds"),
+            new("`reboot_seconds`, by default: a host's reboot", "StepLimits.RebootSeconds", "seconds"),
             new("`switch_seconds`, by default: a change of maintenance mode or of Ceph's flags", "StepLimits.SwitchSeconds", "seconds"),
             new("`settle_seconds`, by default: the pause before the next host", "StepLimits.SettleSeconds", "seconds"),
-            new("The wait for the guests' probes before a restart", "GuestProbes.BeforeTimeout"),
-            new("The wait for their probes after it", "GuestProbes.AfterTimeout"),
+            new("The wait for the guests' health checks before a reboot", "GuestProbes.BeforeTimeout"),
+            new("The wait for their health checks after it", "GuestProbes.AfterTimeout"),
             new("Room that a host needs on `/`", "Gates.RootBytes", "bytes"),
             new("Room that it needs on `/boot`", "Gates.BootBytes", "bytes"),
             new("Difference between its clock and the server's", "Gates.MostSkew"),
@@ -155,13 +155,13 @@ internal static class LimitsPage
             new("Time for which a message collects similar alerts, by default", "NotificationRule.UsualWaitSeconds", "seconds"),
             new("The longest pause between two tries to send", "RetryPauses.Longest"),
         ],
-        ["People and tokens"] =
+        ["Users and tokens"] =
         [
             new("The shortest password", "PasswordLength.Least", "characters"),
             new("The longest password", "PasswordLength.Most", "characters"),
-            new("Roles of a person", "PersonRequest.MaxRoles"),
-            new("Tokens of a person", "PersonalToken.Most"),
-            new("Open pages of a person", "OpenPages.Most"),
+            new("Roles of a user", "PersonRequest.MaxRoles"),
+            new("Tokens of a user", "PersonalToken.Most"),
+            new("Open pages of a user", "OpenPages.Most"),
             new("Time after which an unused sign-in in the browser ends", "SessionCookie.Idle"),
             new("Time after which it ends in any case", "SessionCookie.Longest"),
             new("Time after which an unused sign-in of `nannyctl` ends", "TokenSetup.SignedInFor"),

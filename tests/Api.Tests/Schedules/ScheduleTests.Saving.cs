@@ -36,7 +36,7 @@ public sealed partial class ScheduleTests
         (await Put("notifications/targets/t", """{"kind":"telegram","secret":"no token","to":"1"}""")).NamesField("secret");
 
         var saved = await Schedule(cluster, """ "options":{"nodes":["pve1","pve9"]} """, "campaign");
-        Assert.Equal("None of its clusters has a host pve9.", saved.Header(NoticeHeader));
+        Assert.Equal("None of its clusters has a node pve9.", saved.Header(NoticeHeader));
         var other = await fleet.AddCluster(1);
         (await Put("freezes/f", $$"""{"until":"2999-01-01","schedules":["s"],"clusters":["{{other}}"]}""")).NamesField("clusters");
 

@@ -25,14 +25,14 @@ public sealed class ManualPicturesTests
         await StagedPast.Write(staged.DataPath);
         await page.Context.AddCookiesAsync([new() { Name = "nanny_start", Value = "hidden", Url = $"{staged.Url}" }]);
         await Show(tab, "/", "nextcloud");
-        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Needs you" }).GetByRole(AriaRole.Listitem)).ToHaveCountAsync(0);
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Needs attention" }).GetByRole(AriaRole.Listitem)).ToHaveCountAsync(0);
         await staged.TakePicture("manual/overview", Look.Dark);
         await staged.TakePicture("manual/overview", Look.Light);
         await Show(tab, "/agents/nextcloud", "openssl");
         await staged.TakePicture("manual/machine", Look.Light);
         await Show(tab, "/vulnerabilities", "CVE-2099-1001");
         await staged.TakePicture("manual/vulnerabilities", Look.Light);
-        await Show(tab, "/campaigns/new?cluster=home", "Restart expected");
+        await Show(tab, "/campaigns/new?cluster=home", "Reboot expected");
         await staged.TakePicture("manual/rolling-update-plan", Look.Light);
 
         await Show(tab, "/schedules?new=true", "nextcloud");

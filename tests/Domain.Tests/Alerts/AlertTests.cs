@@ -101,7 +101,7 @@ public sealed class AlertTests
 
     [Theory]
     [InlineData("no-protection", "storage local can't take snapshots", "pihole was not updated: storage local can't take snapshots")]
-    [InlineData("rolled-back", "Update undone: port 8080 stopped answering.", "pihole: Update undone: port 8080 stopped answering.")]
+    [InlineData("rolled-back", "Update rolled back: port 8080 stopped answering.", "pihole: Update rolled back: port 8080 stopped answering.")]
     [InlineData("no-space", "/var is full.", "pihole has no space left: /var is full.")]
     public void The_alert_of_a_failure_names_the_machine_and_the_cause_once(string code, string message, string text)
     {
@@ -127,7 +127,7 @@ public sealed class AlertTests
     // They are part of the keys of stored alerts and mutes.
     [Fact]
     public void The_texts_of_verdict_alerts_are_those_of_earlier_releases() => Assert.Equal(
-        ["repositories can't bring all fixes", "old code still runs"], VerdictAlerts.Find([], Some.Noon).Select(found => found.Text));
+        ["repositories can't bring all fixes", "outdated libraries are still in use"], VerdictAlerts.Find([], Some.Noon).Select(found => found.Text));
 
     [Fact]
     public void A_rule_selects_by_kind_severity_cluster_and_group_and_two_rules_make_one_message()

@@ -79,7 +79,7 @@ public sealed class ScheduledCureTests
         var alert = Assert.Single(Find(book, days: 6.5, new(JobCode.RestartNeedsPerson, "apache2 needs a passphrase.")));
         var later = Find(book, days: 40, new(JobCode.RestartPostponed, "It is locked."), open: [alert]);
 
-        Assert.Equal("lab: old code still runs on web-01, and no schedule can restart it. apache2 needs a passphrase", alert.Text);
+        Assert.Equal("lab: outdated libraries are still in use on web-01, and no schedule can restart it. apache2 needs a passphrase", alert.Text);
         Assert.Equal(alert, Assert.Single(later, found => found.Kind is VerdictAlerts.RestartNeeded));
     }
 

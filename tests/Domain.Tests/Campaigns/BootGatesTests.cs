@@ -68,7 +68,7 @@ public sealed class BootGatesTests
     {
         var picture = WithPool("DEGRADED");
         var alone = new ClusterPicture([picture.Nodes[0]]);
-        const string Reason = "The ZFS pool rpool of pve1 is DEGRADED. The host may not come back from a restart. See zpool status there.";
+        const string Reason = "The ZFS pool rpool of pve1 is DEGRADED. The node may not come back from a reboot. See zpool status there.";
 
         Assert.Equal(Reason, RestartGates.Of(Some.Pve1, picture, RestartGates.Others(null), Some.Noon).Reasons());
         Assert.Equal(Reason, RestartGates.OfSingleHost(alone).Reasons());

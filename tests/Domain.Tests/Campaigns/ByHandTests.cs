@@ -29,7 +29,7 @@ public sealed class ByHandTests
             Assert.Equal((Model.Name(node), HeldHost.MayRestart), (Held(world).Node, Held(world).State));
             Assert.Equal((1 << node, true), (world.Maintenance, world.CephFlag));
             Assert.NotEqual(node, world.GuestAt);
-            world = Do(Upgraded(world), "a person approves");
+            world = Do(Upgraded(world), "a user approves");
         }
 
         world = Calm(world);
@@ -53,8 +53,8 @@ public sealed class ByHandTests
     public void The_person_is_told_not_to_restart_while_another_host_is_lost(bool isPaused)
     {
         var world = Calm(World.Begin(Eight)) with { Faults = 1 };
-        world = Calm(Do(isPaused ? Do(world, "a person pauses it") : world, "n2 loses power"));
-        Assert.StartsWith("Do not restart n0 now. n2 is not known to be part of the quorum.", Held(world).Text, StringComparison.Ordinal);
+        world = Calm(Do(isPaused ? Do(world, "a user pauses it") : world, "n2 loses power"));
+        Assert.StartsWith("Do not reboot n0 now. n2 is not known to be part of the quorum.", Held(world).Text, StringComparison.Ordinal);
         Assert.Equal(HeldHost.MayRestart, Held(Calm(Do(world, "n2 comes up"))).State);
     }
 
@@ -77,7 +77,7 @@ public sealed class ByHandTests
     {
         var world = Calm(World.Begin(Eight));
         Assert.Equal(
-            "Do not restart n0 now. 100 web-01 runs on n0. Move it away or shut it down first.",
+            "Do not reboot n0 now. 100 web-01 runs on n0. Migrate it away or shut it down first.",
             Held(Calm(world with { GuestAt = 0 })).Text);
         Assert.Contains("not in maintenance mode any more", Held(Calm(world with { Maintenance = 0 })).Text, StringComparison.Ordinal);
     }
@@ -105,22 +105,22 @@ public sealed class ByHandTests
     [Fact]
     public void After_the_word_it_waits_for_dpkg_and_halts_in_the_end_with_nothing_put_back()
     {
-        var world = Calm(Do(Do(Calm(World.Begin(Eight)), "a person begins the upgrade"), "a person approves"));
+        var world = Calm(Do(Do(Calm(World.Begin(Eight)), "a user begins the upgrade"), "a user approves"));
         Assert.Contains("dpkg has not finished on n0", Held(world).Text, StringComparison.Ordinal);
 
         world = Calm(Do(world, "time passes"));
         Assert.Equal((CampaignStatus.Halted, 1, true), (world.Campaign.Status, world.Maintenance, world.CephFlag));
         Assert.Contains("may be half done", HostSkips.Obstacle(world.Campaign)!.Message, StringComparison.Ordinal);
-        world = Do(Do(world, "a person finishes the upgrade"), "a person restarts the node");
-        world = Calm(Do(Do(world, "n0 comes up"), "a person resumes it"));
+        world = Do(Do(world, "a user finishes the upgrade"), "a user restarts the node");
+        world = Calm(Do(Do(world, "n0 comes up"), "a user resumes it"));
         Assert.Equal((Model.Name(1), 0), (Held(world).Node, world.GuestAt));
     }
 
     [Fact]
     public void A_word_before_the_restart_is_dropped_and_the_conditions_are_watched_again()
     {
-        var world = Do(Do(Calm(World.Begin(Eight)), "a person begins the upgrade"), "a person finishes the upgrade");
-        world = Calm(Do(world, "a person approves"));
+        var world = Do(Do(Calm(World.Begin(Eight)), "a user begins the upgrade"), "a user finishes the upgrade");
+        world = Calm(Do(world, "a user approves"));
         Assert.Equal(HeldHost.MayRestart, Held(world).State);
         world = Calm(Do(world with { Now = world.Now.AddHours(1), Faults = 1 }, "n2 loses power"));
         Assert.Equal((CampaignStatus.Running, HeldHost.DoNotRestart), (world.Campaign.Status, Held(world).State));
@@ -131,7 +131,7 @@ public sealed class ByHandTests
     {
         var world = Calm(World.Begin(Eight));
         Assert.Equal("nothing-to-approve", CampaignMachine.Approve(world.Campaign, Model.Name(1), "admin", world.Now).Refusal?.Code);
-        world = Do(world, "a person approves");
+        world = Do(world, "a user approves");
         Assert.Same(world.Campaign, CampaignMachine.Approve(world.Campaign, Model.Name(0), "admin", world.Now).Value);
         world = Calm(world);
         Assert.Equal(Model.Name(1), Held(world).Node);
@@ -141,7 +141,7 @@ public sealed class ByHandTests
     [Fact]
     public void An_abort_while_the_host_is_down_puts_everything_back_however_late_it_returns()
     {
-        var world = Calm(Do(Do(Calm(World.Begin(Eight)) with { Faults = 1 }, "n0 loses power"), "a person aborts it"));
+        var world = Calm(Do(Do(Calm(World.Begin(Eight)) with { Faults = 1 }, "n0 loses power"), "a user aborts it"));
         world = Calm(world with { Now = world.Now.AddDays(30) });
         Assert.Equal((HeldHost.Ending, 1, true), (Held(world).State, world.Maintenance, world.CephFlag));
 
@@ -158,7 +158,7 @@ public sealed class ByHandTests
     {
         var world = Calm(World.Begin(Eight));
         world = world with { Nodes = world.Nodes.SetItem(0, world.Nodes[0] with { Release = null }) };
-        world = Calm(Do(world, "a person aborts it"));
+        world = Calm(Do(world, "a user aborts it"));
         Assert.Equal((HeldHost.Ending, 1), (Held(world).State, world.Maintenance));
         Assert.EndsWith("Check pveversion there.", Held(world).Text, StringComparison.Ordinal);
     }
@@ -166,25 +166,25 @@ public sealed class ByHandTests
     [Fact]
     public void A_guest_stays_on_9_when_its_host_is_left_at_8()
     {
-        var world = Calm(Do(Calm(World.Begin(Eight with { Releases = [8, 9, 9] })), "a person approves"));
+        var world = Calm(Do(Calm(World.Begin(Eight with { Releases = [8, 9, 9] })), "a user approves"));
         var first = world.Campaign.Nodes[0];
         Assert.Equal(
             (NodeStep.Done, "100 web-01 stays on n1: n0 runs Proxmox VE 8, which is older than 9 on n1."), (first.Step, first.Note));
     }
 
     [Theory]
-    [InlineData("a person approves")]
-    [InlineData("a person aborts it")]
+    [InlineData("a user approves")]
+    [InlineData("a user aborts it")]
     public void A_host_that_is_left_at_8_stays_in_maintenance_mode_while_HA_would_bring_a_guest_down(string word)
     {
         var model = Eight with { Releases = [8, 9, 9], HaGuest = HaGuest.Moves, Order = Order with { Nodes = [Model.Name(0)] } };
         var world = Calm(Do(Calm(World.Begin(model)), word));
         Assert.Equal(1, world.Maintenance);
         Assert.EndsWith("Upgrade n0, or take the guest out of HA: ha-manager remove ct:100.", Held(world).Text, StringComparison.Ordinal);
-        world = Calm(Do(world, "a person upgrades it after all"));
-        world = Calm(Do(world, "a person finishes the upgrade"));
+        world = Calm(Do(world, "a user upgrades it after all"));
+        world = Calm(Do(world, "a user finishes the upgrade"));
         Assert.Equal((1, true), (world.Maintenance, world.CephFlag));
-        world = Calm(Approved(Calm(Do(Do(world, "a person restarts the node"), "n0 comes up"))));
+        world = Calm(Approved(Calm(Do(Do(world, "a user restarts the node"), "n0 comes up"))));
         Assert.Equal((true, 0, 0), (world.Campaign.IsOver, world.Maintenance, world.GuestAt));
     }
 
@@ -197,11 +197,11 @@ public sealed class ByHandTests
         var failed = world.Campaign.Current! with { Step = NodeStep.Back, Halts = true };
         world = Calm(world with { Campaign = world.Campaign with { Status = status, Nodes = [failed] } });
 
-        world = Calm(Do(world, "a person upgrades it after all"));
+        world = Calm(Do(world, "a user upgrades it after all"));
         Assert.Contains("dpkg has not finished", world.Campaign.Current!.WaitsFor!.Reasons(), StringComparison.Ordinal);
-        world = Calm(Do(world, "a person finishes the upgrade"));
+        world = Calm(Do(world, "a user finishes the upgrade"));
         Assert.Equal((1, true), (world.Maintenance, world.CephFlag));
-        world = Calm(Do(Calm(Do(world, "a person restarts the node")), "n0 comes up"));
+        world = Calm(Do(Calm(Do(world, "a user restarts the node")), "n0 comes up"));
         Assert.Equal((0, false, 0), (world.Maintenance, world.CephFlag, world.GuestAt));
     }
 
@@ -214,14 +214,14 @@ public sealed class ByHandTests
     }
 
     private static World Approved(World world) =>
-        world.Campaign.Current is { Step: NodeStep.Approval, Approved: false } ? Do(world, "a person approves") : world;
+        world.Campaign.Current is { Step: NodeStep.Approval, Approved: false } ? Do(world, "a user approves") : world;
 
     private static HeldHost Held(World world) =>
         HeldHost.Of(world.Campaign) ?? throw new InvalidOperationException($"{world.Campaign.Current} {world.Campaign.Reason}");
 
     private static World Upgraded(World world)
     {
-        string[] steps = ["a person begins the upgrade", "a person finishes the upgrade", "a person restarts the node"];
+        string[] steps = ["a user begins the upgrade", "a user finishes the upgrade", "a user restarts the node"];
         return Do(steps.Aggregate(world, (before, step) => Calm(Do(before, step))), $"{Held(world).Node} comes up");
     }
 

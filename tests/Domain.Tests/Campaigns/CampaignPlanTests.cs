@@ -61,7 +61,7 @@ public sealed class CampaignPlanTests
         }
         else
         {
-            Assert.Contains($"{never.Split(' ')[0]} can never be restarted: {votes.Sum() + device} votes, {((votes.Sum() + device) / 2) + 1} needed", plan.Refusal!.Message, StringComparison.Ordinal);
+            Assert.Contains($"{never.Split(' ')[0]} can never be rebooted: {votes.Sum() + device} votes, {((votes.Sum() + device) / 2) + 1} needed", plan.Refusal!.Message, StringComparison.Ordinal);
         }
 
         Assert.Null(CampaignPlan.Of(Order with { WithoutQuorum = WithoutQuorum.PatchOnly }, picture, null, Some.Noon).Refusal);

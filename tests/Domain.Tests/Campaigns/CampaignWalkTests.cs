@@ -334,7 +334,7 @@ public sealed class CampaignWalkTests
         var before = world.Key(whole: true);
         foreach (var (name, isFault, next) in world.Next().OrderBy(one => one.Name is "time passes" or "more time passes" ? 2 : one.IsFault ? 0 : 1))
         {
-            if (name.StartsWith("a person", StringComparison.Ordinal) || (isFault && !(fail && name.EndsWith("fails", StringComparison.Ordinal))))
+            if (name.StartsWith("a user", StringComparison.Ordinal) || (isFault && !(fail && name.EndsWith("fails", StringComparison.Ordinal))))
             {
                 continue;
             }

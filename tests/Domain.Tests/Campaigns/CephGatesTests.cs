@@ -77,7 +77,7 @@ public sealed class CephGatesTests
         Assert.Collection(
             plan.StorageNotes!,
             note => Assert.EndsWith("warnings of Ceph. OSD_NEARFULL: 1 nearfull osd(s). RECENT_CRASH: 1 crashed.", note),
-            note => Assert.Contains("only one copy while a host restarts: vms.", note));
+            note => Assert.Contains("only one copy while a node reboots: vms.", note));
     }
 
     [Theory]

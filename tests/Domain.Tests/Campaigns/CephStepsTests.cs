@@ -109,7 +109,7 @@ public sealed class CephStepsTests
         var campaign = RestartAll(stayOld: ["osd.3"]);
 
         Assert.Single(asked, work => work.Daemon is "osd.3");
-        Assert.Equal("Only Ceph was restarted, and pve1 still needs a restart: Ceph runs old code.", campaign.Nodes[0].Note);
+        Assert.Equal("Only Ceph was restarted, and pve1 still needs a reboot: Ceph runs old code.", campaign.Nodes[0].Note);
     }
 
     [Theory]
@@ -185,7 +185,7 @@ public sealed class CephStepsTests
         var plan = CampaignPlan.Of(Order, picture, null, Some.Noon).Nodes.Single(node => node.Node == Some.Pve1);
 
         Assert.Equal(
-            "No restart expected (Ceph's daemons restart one by one)",
+            "No reboot expected (Ceph's daemons restart one by one)",
             RestartForecast.Of(Order, plan, picture.Find(Some.Pve1), ["ceph-osd"], areAllKnown: true).Text);
     }
 
@@ -211,7 +211,7 @@ public sealed class CephStepsTests
         {
             Guests = [Seen.Guest(100)],
             RebootRequired = old is not [],
-            RebootReason = old is [] ? null : "Ceph runs old code",
+            RebootReason = old is [] ? null : "Ceph uses outdated libraries",
             NeedsOnlyCeph = old is not [],
             OldCephDaemons = old is [] ? null : old,
         });
@@ -252,13 +252,13 @@ public sealed class CephStepsTests
     private JobId NextId() => Some.Id(++ids + 1);
 
     // Until it is over or has halted. Time passes only where nothing else leads on.
-    private static World Walk(World world, string without = "a person")
+    private static World Walk(World world, string without = "a user")
     {
         while (world.Campaign is { IsOver: false, Status: not CampaignStatus.Halted })
         {
             var before = world.Key(whole: true);
             world = world.Next()
-                .Where(one => !one.Name.StartsWith("a person", StringComparison.Ordinal))
+                .Where(one => !one.Name.StartsWith("a user", StringComparison.Ordinal))
                 .Where(one => !one.Name.StartsWith(without, StringComparison.Ordinal))
                 .OrderBy(one => one.Name.EndsWith("time passes", StringComparison.Ordinal))
                 .Select(one => one.Next())

@@ -30,7 +30,7 @@ public sealed class DrainWordsTests
 
     [Theory]
     [InlineData(GuestStatus.Running, "101 guest-101 runs on pve2.")]
-    [InlineData(GuestStatus.Stopped, "101 guest-101 is on pve2 and is stopped. It is started after the restart of pve1.")]
+    [InlineData(GuestStatus.Stopped, "101 guest-101 is on pve2 and is stopped. It is started after the reboot of pve1.")]
     public void A_guest_that_has_left_although_its_migration_failed_is_said_to_be_where_it_is(GuestStatus status, string place)
     {
         var campaign = Looked(Ready(), With(Web), minutes: 0);

@@ -39,9 +39,9 @@ public sealed class DutyGatesTests
     [InlineData("a host is down", "part of the quorum: pve2")]
     [InlineData("one of four is down", "part of the quorum: pve4")]
     [InlineData("a host is silent", "part of the quorum: pve2")]
-    [InlineData("all are silent", "No host has reported lately")]
+    [InlineData("all are silent", "No node has reported lately")]
     [InlineData("more votes are expected", "Only 2 votes would stay online; 3 are needed")]
-    [InlineData("a host is being restarted", "pve2 is being restarted")]
+    [InlineData("a node is being rebooted", "pve2 is being rebooted")]
     [InlineData("a campaign runs", "rolling update")]
     public void A_QDevice_goes_down_only_while_its_cluster_is_whole(string state, string said)
     {
@@ -55,7 +55,7 @@ public sealed class DutyGatesTests
             "more votes are expected" => Well.With("pve1", node => node with { Sees = node.Sees! with { ExpectedVotes = 4 } }),
             _ => Well,
         };
-        var restart = state is "a host is being restarted" ? Operation() with { Kind = OperationKind.Reboot, Node = Pve2 } : null;
+        var restart = state is "a node is being rebooted" ? Operation() with { Kind = OperationKind.Reboot, Node = Pve2 } : null;
         var campaign = state is "a campaign runs" ? new CampaignState { Id = Id(1) } : null;
         var gate = DutyGates.IsVoteSpare("arbiter", new(picture, restart, campaign), together: null, Noon);
         Assert.Contains(said, gate.Reason, StringComparison.Ordinal);

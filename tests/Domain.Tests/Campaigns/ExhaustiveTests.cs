@@ -42,19 +42,19 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["three nodes, each reboot approved"] = new(3) { Faults = 1, Order = Plain with { ApproveReboots = true } },
         ["three nodes of uneven votes"] = new(3) { Faults = 1, Votes = [1, 1, 3], Order = Plain with { WithoutQuorum = WithoutQuorum.PatchOnly } },
         ["two nodes and a quorum device, HA and a guest that is shut down"] = new(2) { Faults = 1, Device = 1, Ha = true, Guest = true, Order = Plain with { Drain = DrainPolicy.ShutDown } },
-        ["a person skips one of two nodes"] = new(2) { Faults = 1, Device = 1, SkipsHosts = true },
-        ["a person skips a node whose guest HA cannot move"] = Bound with { Faults = 1, SkipsHosts = true },
-        ["a person upgrades a node with HA and Ceph or not, and something goes wrong"] =
+        ["a user skips one of two nodes"] = new(2) { Faults = 1, Device = 1, SkipsHosts = true },
+        ["a user skips a node whose guest HA cannot migrate"] = Bound with { Faults = 1, SkipsHosts = true },
+        ["a user upgrades a node with HA and Ceph or not, and something goes wrong"] =
             new(3) { Faults = 1, Ha = true, Ceph = true, Releases = ByHand.Releases, Order = ByHand.Order },
-        ["a person upgrades a node with a guest or not, and something goes wrong"] =
+        ["a user upgrades a node with a guest or not, and something goes wrong"] =
             ByHand with { Faults = 1, Ha = false, HaGuest = HaGuest.None, Answers = false },
-        ["a person upgrades two nodes or not, and a guest can only move up"] =
+        ["a user upgrades two nodes or not, and a guest can only move up"] =
             Outside with { Releases = [8, 9, 9], Order = Away.Order with { ByHand = true, Nodes = [Model.Name(0), Model.Name(2)] } },
         ["HA is to stop a guest that it could move to an older release"] =
             Away with { Releases = [9, 8, 9], Order = Away.Order with { HaPinned = HaPinned.Stop } },
-        ["a person upgrades a node or not, and HA may take its guest to a newer release"] = ByHand,
+        ["a user upgrades a node or not, and HA may take its guest to a newer release"] = ByHand,
         ["a node's OSD comes back late, and something goes wrong"] = new(1) { Faults = 2, Osds = CephUpdate.Reboot },
-        ["a node's OSD runs old code, and something goes wrong"] = new(1) { Faults = 2, Osds = CephUpdate.OldCode, SkipsHosts = true },
+        ["a node's OSD uses outdated libraries, and something goes wrong"] = new(1) { Faults = 2, Osds = CephUpdate.OldCode, SkipsHosts = true },
         ["a guest is refused by one node and goes to the other"] = Outside with { Ceph = true, Refused = 2 },
         ["HA cannot move a guest: its node is not taken down"] = Bound with { Faults = 1 },
         ["a new and a released agent, and a guest that is shut down"] =
@@ -83,7 +83,7 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["kernels are pinned for one boot"] = new(3) { Faults = 0, PinnedOnce = true },
         ["HA cannot move a guest, as an agent knows that cannot ask"] = Bound with { Answers = false, Faults = 1 },
         ["HA cannot move a guest, and is to stop it"] = Bound with { Order = Away.Order with { HaPinned = HaPinned.Stop } },
-        ["a person upgrades a node with HA or not"] = new(3) { Faults = 0, Ha = true, Releases = ByHand.Releases, Order = ByHand.Order },
+        ["a user upgrades a node with HA or not"] = new(3) { Faults = 0, Ha = true, Releases = ByHand.Releases, Order = ByHand.Order },
         ["a guest leaves a node of a newer release"] = Outside with { Releases = [9, 8, 9], Refused = 4 },
         ["HA tries in vain to move a guest, and nobody knew"] = Away with { HaGuest = HaGuest.CannotUnforeseen },
     };

@@ -55,7 +55,7 @@ public sealed class GatesTests
         var emptied = Campaign with { Nodes = [new(Some.Pve1, NodeStep.LastLook) { Guests = [] }] };
 
         Assert.Equal(
-            "A restart of pve1 could cost its guests a backup: the backup job a is due.",
+            "A reboot of pve1 could cost its guests a backup: the backup job a is due.",
             Gates.BeforeTakeDown(Campaign, Some.Pve1, picture, Some.Noon).Reasons());
         Assert.False(RestartGates.Of(Some.Pve1, picture, RestartGates.Others(null), Some.Noon).Hold());
         Assert.True(Gates.BeforePatch(Campaign, Some.Pve1, picture, Some.Noon).Hold());

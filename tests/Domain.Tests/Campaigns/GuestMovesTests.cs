@@ -39,7 +39,7 @@ public sealed class GuestMovesTests
         // The reason is Proxmox VE's own, once where it is the same for all.
         var nowhere = Move(picture, Web.Barred(("pve2", Mount), ("pve3", Mount)));
         Assert.Equal(
-            (GuestWay.ShutDown, null, $"It is shut down and started again, as it can move nowhere: {Mount}"),
+            (GuestWay.ShutDown, null, $"It is shut down and started again, as it can migrate nowhere: {Mount}"),
             (nowhere.Way, nowhere.Target, nowhere.Reason));
         Assert.Contains(
             "pve2: not enough memory is left there; pve3: a snapshot on local",

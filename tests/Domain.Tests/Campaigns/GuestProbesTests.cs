@@ -28,7 +28,7 @@ public sealed class GuestProbesTests
 
         campaign = Looked(Taken(campaign, Pending, 3), 3);
         Assert.Equal(NodeStep.Drain, campaign.Current!.Step);
-        Assert.All(campaign.Probing!.Guests, guest => Assert.Equal("The probes have not ended in time.", guest.Unprobed));
+        Assert.All(campaign.Probing!.Guests, guest => Assert.Equal("The health checks have not ended in time.", guest.Unprobed));
         Assert.Null(GuestProbes.Due(campaign));
     }
 

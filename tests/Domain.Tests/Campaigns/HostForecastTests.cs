@@ -12,22 +12,22 @@ public sealed class HostForecastTests
     private static readonly CampaignOrder Order = new(PatchMode.Apply, "admin");
 
     [Theory]
-    [InlineData($"{Kernel} mc", "Restart expected (new kernel)")]
-    [InlineData("libc6:amd64 intel-microcode", "Restart expected (new C library, new microcode)")]
-    [InlineData("proxmox-kernel-helper pve-qemu-kvm", "No restart expected")] // no VM runs
-    [InlineData("libssl3 mc", "Restart possible (if QEMU or LXC use an updated library)")]
-    [InlineData("mc", "Restart not known (check the host for updates first)")] // the host counts two
-    [InlineData(Kernel, "Restart expected (new kernel)")]
-    [InlineData(null, "Restart not known (check the host for updates first)")]
+    [InlineData($"{Kernel} mc", "Reboot expected (new kernel)")]
+    [InlineData("libc6:amd64 intel-microcode", "Reboot expected (new C library, new microcode)")]
+    [InlineData("proxmox-kernel-helper pve-qemu-kvm", "No reboot expected")] // no VM runs
+    [InlineData("libssl3 mc", "Reboot possible (if QEMU or LXC use an updated library)")]
+    [InlineData("mc", "Reboot not known (check the node for updates first)")] // the host counts two
+    [InlineData(Kernel, "Reboot expected (new kernel)")]
+    [InlineData(null, "Reboot not known (check the node for updates first)")]
     public void The_pending_packages_tell_the_restart(string? packages, string text) =>
         Assert.Equal(text, Of(Order, Cluster(), packages?.Split(' ')).Restart.Text);
 
     [Fact]
     public void The_order_and_the_host_have_their_say()
     {
-        Assert.Equal("No restart expected", Text(Order with { Exclusions = ["proxmox-kernel-*"] }, Cluster()));
-        Assert.Equal("No restart", Text(Order with { Reboot = RebootPolicy.Never }, Cluster()));
-        Assert.Equal("No restart (the cluster would lose quorum)",
+        Assert.Equal("No reboot expected", Text(Order with { Exclusions = ["proxmox-kernel-*"] }, Cluster()));
+        Assert.Equal("No reboot", Text(Order with { Reboot = RebootPolicy.Never }, Cluster()));
+        Assert.Equal("No reboot (the cluster would lose quorum)",
             Text(Order with { WithoutQuorum = WithoutQuorum.PatchOnly }, Seen.Cluster(1, 1)));
         var unsure = Cluster().With("pve1", node => node with { RebootRequired = null });
         Assert.Equal(RestartOutlook.Unknown, Of(Order, unsure, ["mc", "vim"]).Restart.Outlook);
@@ -47,7 +47,7 @@ public sealed class HostForecastTests
         (int, int?)[] seconds = [(105, null), (103, 300), (100, 120), (101, 120), (104, 60), (102, 0)];
         Assert.Equal(seconds, forecast.Guests!.Select(guest => (guest.Vmid.Value, guest.Seconds)));
         Assert.Equal(
-            "The downtime of 1 guest is not known. 1 guest is down for the whole restart. 2 containers go down twice. "
+            "The downtime of 1 guest is not known. 1 guest is down for the whole reboot. 2 containers go down twice. "
             + "1 container goes down once. 1 VM keeps running.",
             forecast.Downtime);
         Assert.StartsWith("The downtime is not known",
@@ -74,7 +74,7 @@ public sealed class HostForecastTests
 
         var downtime = Assert.Single(Of(Order, picture, [Kernel]).Guests!);
 
-        Assert.Equal((seconds, $"Stopped and moved twice, about {text}."), (downtime.Seconds, downtime.Text));
+        Assert.Equal((seconds, $"Stopped and migrated twice, about {text}."), (downtime.Seconds, downtime.Text));
         var hurried = Of(Order with { Limits = new() { DrainSeconds = 300 } }, picture, [Kernel]).Guests![0];
         Assert.Equal(seconds is 960, hurried.Text.EndsWith("may take 7 min. Raise drain_seconds, which is 300.", StringComparison.Ordinal));
     }

@@ -41,7 +41,7 @@ public sealed class KernelSeriesTests
         Assert.StartsWith(
             "This update brings the new kernel series 7.0. pve1 boots it first, and is watched for 60 minutes",
             Plan(Order).KernelSeriesNote);
-        Assert.Equal("Restart expected (new kernel series 7.0)", Plan(Order).Nodes[0].Forecast!.Restart.Text);
+        Assert.Equal("Reboot expected (new kernel series 7.0)", Plan(Order).Nodes[0].Forecast!.Restart.Text);
 
         var skipping = Plan(Order with { Exclusions = [KernelHolds.NewSeries] });
         Assert.Null(skipping.KernelSeriesNote);

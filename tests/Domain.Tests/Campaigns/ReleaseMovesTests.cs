@@ -56,7 +56,7 @@ public sealed class ReleaseMovesTests
     {
         var plan = CampaignPlan.Of(Order, Cluster("989", OfHa), null, Some.Noon);
         Assert.Contains("Proxmox VE: 9 on pve1 and pve3; 8 on pve2.", plan.MixedReleases, StringComparison.Ordinal);
-        Assert.StartsWith("HA could move CT 100 guest-100 to an older release: pve2 runs Proxmox VE 8", plan.Refusal!.Message);
+        Assert.StartsWith("HA could migrate CT 100 guest-100 to an older release: pve2 runs Proxmox VE 8", plan.Refusal!.Message);
 
         var stopping = CampaignPlan.Of(Order with { HaPinned = HaPinned.Stop }, Cluster("989", OfHa), null, Some.Noon);
         Assert.Equal((null, true), (stopping.Refusal, stopping.Nodes[0].Guests![0].ThroughHa));

@@ -6,7 +6,7 @@ namespace NannyOrleans.Domain.Tests.Campaigns;
 /// <summary>A host needs a restart for old code, and has no new kernel.</summary>
 public sealed class RestartReasonTests
 {
-    private const string Reason = "QEMU runs old code (VM 200)";
+    private const string Reason = "QEMU uses outdated libraries (VM 200)";
     private static readonly CampaignOrder Order = new(PatchMode.Apply, "admin") { Reboot = RebootPolicy.IfNeeded, Nodes = [Some.Pve1] };
 
     [Theory]
@@ -60,7 +60,7 @@ public sealed class RestartReasonTests
 
         Assert.Equal(CampaignStatus.Completed, campaign.Status);
         Assert.Equal([NodeWork.PatchNode, NodeWork.Reboot], done);
-        Assert.Equal(outlasts ? $"pve1 was restarted, and still needs a restart: {Reason}." : null, campaign.Nodes[0].Note);
+        Assert.Equal(outlasts ? $"pve1 was rebooted, and still needs a reboot: {Reason}." : null, campaign.Nodes[0].Note);
 
         ClusterPicture Picture(DateTimeOffset now)
         {

@@ -42,10 +42,10 @@ public sealed class SimulationTests(ITestOutputHelper output)
                 var isCalm = step > 100 * model.Nodes;
                 var hasPatience = step < 1500 + (300 * model.Nodes); // who resumed it again and again, and it halted each time, gives up
                 var next = world.Next().Where(one => !isCalm || (!one.IsFault && Leads(one.Name, world))).Reverse().DistinctBy(one => one.Name).ToArray();
-                next = seed % 3 is 0 || isCalm ? next : [.. next.Where(one => one.Name is not "a person aborts it")];
+                next = seed % 3 is 0 || isCalm ? next : [.. next.Where(one => one.Name is not "a user aborts it")];
                 var rare = next
-                    .Where(one => one.IsFault || one.Name is "a person pauses it" or "time passes"
-                        || (hasPatience && one.Name is "a person aborts it"))
+                    .Where(one => one.IsFault || one.Name is "a user pauses it" or "time passes"
+                        || (hasPatience && one.Name is "a user aborts it"))
                     .ToArray();
                 var usual = next.Except(rare).ToArray();
                 var chosen = rare.Length > 0 && (usual.Length is 0 || chance.Next(60) is 0) ? rare : usual;
@@ -68,7 +68,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
 
     private static bool Leads(string name, World world) => name switch
     {
-        "a person pauses it" or "a person aborts it" => world.Campaign.Status is CampaignStatus.Halted,
+        "a user pauses it" or "a user aborts it" => world.Campaign.Status is CampaignStatus.Halted,
         "time passes" =>
             world.Campaign.Current is { Step: NodeStep.Settle }
                 || world.Campaign.Status is CampaignStatus.Aborting

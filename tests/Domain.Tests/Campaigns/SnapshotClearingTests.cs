@@ -39,13 +39,13 @@ public sealed class SnapshotClearingTests
     }
 
     [Theory]
-    [InlineData("worse", "Its snapshots stay: it is worse since an update.")]
-    [InlineData("watched for long", "Its snapshots stay: its last update still waits for the second round of probes.")]
-    [InlineData("probes overdue", "Its snapshots stay: its last update still waits for the second round of probes.")]
+    [InlineData("worse", "Its snapshots stay: it has been unhealthy since an update.")]
+    [InlineData("watched for long", "Its snapshots stay: its last update still waits for the second health check.")]
+    [InlineData("probes overdue", "Its snapshots stay: its last update still waits for the second health check.")]
     [InlineData("ledger unread", "Its snapshots stay: it is not known whether its last update was good.")]
     [InlineData("release upgrade", "Its snapshots stay: one is for a release upgrade.")]
     [InlineData("release upgrade, not asked for", "Its snapshots stay: one is for a release upgrade.")]
-    [InlineData("failed", "Its snapshots stay: one is the way back from an update that has failed or was cancelled.")]
+    [InlineData("failed", "Its snapshots stay: one is the restore point for an update that has failed or was cancelled.")]
     [InlineData("no memory", "not enough memory is left there")]
     [InlineData("drain shutdown", "It is shut down and started again.")]
     [InlineData("not asked for", InSnapshot)]
@@ -118,7 +118,7 @@ public sealed class SnapshotClearingTests
         var node = Look(Ready(Removing), picture).Current!;
 
         Assert.Empty(node.Work);
-        Assert.Contains("second round of probes", Assert.Single(node.WaitsFor!).Reason);
+        Assert.Contains("second health check", Assert.Single(node.WaitsFor!).Reason);
         Assert.Null(SnapshotClearing.Removable(picture, Some.Pve1, Vm.Vmid));
     }
 

@@ -48,7 +48,7 @@ public sealed class WatchingHostTests
     {
         var order = Order with { Nodes = [Some.Pve1] };
         var guest = Seen.Guest(100) with { HaManaged = true };
-        Assert.StartsWith("HA could move CT 100 guest-100 to pve2, which", Plan(order, guest, "pve2").Refusal!.Message);
+        Assert.StartsWith("HA could migrate CT 100 guest-100 to pve2, which", Plan(order, guest, "pve2").Refusal!.Message);
 
         var stopping = Plan(order with { HaPinned = HaPinned.Stop }, guest, "pve2");
         Assert.Equal((null, true), (stopping.Refusal, stopping.Nodes[0].Guests![0].ThroughHa));

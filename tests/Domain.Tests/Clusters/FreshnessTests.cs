@@ -109,9 +109,9 @@ public sealed class FreshnessTests
     public void Members_that_disagree_on_quorum_are_named()
     {
         var index = Lab((Pve1, Taken(Pve1, Inventory())), (Pve2, Taken(Pve2, Inventory().WithQuorum(false))));
-        Assert.Equal((null, "quorum unknown: pve2 report no quorum, but other hosts have it", Pve1),
+        Assert.Equal((null, "quorum unknown: pve2 report no quorum, but other nodes have it", Pve1),
             (View(index).Quorate, View(index).QuorateReason, View(index).Overview.ReportedBy));
-        Assert.Equal("quorum unknown: no connected host has reported it lately", View(Lab()).QuorateReason);
+        Assert.Equal("quorum unknown: no connected node has reported it lately", View(Lab()).QuorateReason);
     }
 
     [Fact]

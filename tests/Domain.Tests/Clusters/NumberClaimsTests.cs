@@ -37,7 +37,7 @@ public sealed class NumberClaimsTests
         Assert.Equal([Pve1, Pve3], Shown.ClaimedBy!);
         Assert.Equal(
             [
-                "pve1 and pve3 each have a guest 100: guests with the same number are not updated, restarted or rolled back",
+                "pve1 and pve3 each have a guest 100: guests with the same number are not updated, rebooted or rolled back",
                 "pve3 has this cluster's CA and is not a member: it has left without a reinstall, or was cloned from the same image",
             ],
             Alerts.Select(alert => alert.Text));

@@ -82,7 +82,7 @@ public sealed class TopologyTextTests
         var cluster = Nothing.With(First, Of("lab", "pve1", Ct(100, "web", "Debian 12"))).Enrol(Some.Pve2, new(Second, "pve2", "lab"));
         Assert.Equal(
             $"""
-            Proxmox Cluster: "lab" [quorum unknown: no connected host has reported it lately]
+            Proxmox Cluster: "lab" [quorum unknown: no connected node has reported it lately]
             ├── Node: pve1 (Host Agent: {First}, offline, last seen 2026-11-23 12:00:00Z)
             │   └── LXC 100: web (Debian 12) [Agentless] [unknown]
             └── Node: pve2 (Host Agent: {Second}, offline, last seen never)
@@ -123,7 +123,7 @@ public sealed class TopologyTextTests
     }
 
     [Fact]
-    public void Without_anything_it_says_what_to_do() => Assert.Equal("No clusters yet: register an agent on a Proxmox VE host.\n", TopologyText.Of(new([], [])));
+    public void Without_anything_it_says_what_to_do() => Assert.Equal("No clusters yet: register an agent on a Proxmox VE node.\n", TopologyText.Of(new([], [])));
 
     [Theory]
     [InlineData("a\nb", "a?b")]

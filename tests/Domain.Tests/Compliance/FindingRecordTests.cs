@@ -73,7 +73,7 @@ public sealed class FindingRecordTests
         var late = Report(21.5, Urgent).Machines[0];
         Assert.Equal(
             ("overdue", "1 exploited vulnerability open for up to 3.5 days, 3 allowed: CVE-2026-1000 in openssl. "
-                + "The fix is installed, but old code runs."),
+                + "The fix is installed, but outdated libraries are in use."),
             (late.Status, late.Reason));
         Assert.Equal(1, TrendDay.Of(new Dictionary<string, RosterMachine> { [Web.Id] = Web }, [], Day(21.5), records).Overdue);
 
@@ -147,7 +147,7 @@ public sealed class FindingRecordTests
         var machines = new[] { Urgent, oldData with { Name = "db" }, arch with { Name = "arch" } }.ToDictionary(machine => machine.Name);
         Assert.Contains(
             "known to be exploited are open on web.\nVulnerabilities are not checked on db.\nNo advisories cover the system on arch.",
-            Digest.Of("1", machines, [], [], [], Some.Noon).Text());
+            Digest.Of("1", machines, [], [], [], [], Some.Noon).Text());
     }
 
     [Fact]
@@ -155,7 +155,7 @@ public sealed class FindingRecordTests
     {
         var host = Web with { Unmaintained = "It runs the kernel 6.8.12-13-pve, which gets no more updates." };
 
-        var digest = Digest.Of("1", new[] { host }.ToDictionary(machine => machine.Name), [], [], [], Some.Noon);
+        var digest = Digest.Of("1", new[] { host }.ToDictionary(machine => machine.Name), [], [], [], [], Some.Noon);
 
         var reported = Assert.Single(Report(0, host).Machines);
         Assert.NotEqual("compliant", reported.Status);
@@ -177,14 +177,14 @@ public sealed class FindingRecordTests
 
         Assert.Equal(
             "CVE-2026-1020, CVE-2026-1019, CVE-2026-1018 and 17 more in linux are known to be exploited. "
-            + "Install version 6.1.20-1, then restart the system",
+            + "Install version 6.1.20-1, then reboot the system",
             found.Text);
         Assert.Equal((30, 600), (found.Machines.Count, found.Count));
     }
 
     [Theory]
     [InlineData(FindingState.Fixable, "*", "Release the hold and install version 3.0.9-1")]
-    [InlineData(FindingState.OldCode, "*", "The fix is installed. Restart the services")]
+    [InlineData(FindingState.OldCode, "*", "The fix is installed. Reboot the services")]
     [InlineData(FindingState.LeftOver, "*", "It is from an earlier release and gets no updates. Remove or replace it")]
     [InlineData(FindingState.NoFix, "mc", null)]
     public void A_finding_says_what_closes_it(FindingState state, string held, string? cure)
@@ -203,7 +203,7 @@ public sealed class FindingRecordTests
         ];
         Assert.Equal(
             "Install version 3.0.9-1 on web, wiki. Release the hold and install version 3.0.9-1 on shop. "
-            + "The fix is installed. Restart the services on db. It is open",
+            + "The fix is installed. Reboot the services on db. It is open",
             Assert.Single(ExploitedAlerts.Find(machines, [], [], Some.Noon)).Text.Split("exploited. ")[1]);
 
         static WatchedFindings Named(string name, FindingState state) =>

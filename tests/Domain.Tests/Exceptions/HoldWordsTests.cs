@@ -8,7 +8,7 @@ namespace NannyOrleans.Domain.Tests.Exceptions;
 public sealed class HoldWordsTests
 {
     private const string Rollback = "Held after the rollback of 23 Nov, ";
-    private const string Either = "until a newer version appears or, where versions are not known, until a person releases it";
+    private const string Either = "until a newer version appears or, where versions are not known, until a user releases it";
 
     private static readonly ExceptionRecord OfAll = new()
     {
@@ -24,8 +24,8 @@ public sealed class HoldWordsTests
 
     [Theory]
     [InlineData("nginx=2 compose:shop/web=sha256:1", "until a newer version appears")]
-    [InlineData("nginx=", "until a person releases it")]
-    [InlineData("release:debian=13", "until a person releases it")]
+    [InlineData("nginx=", "until a user releases it")]
+    [InlineData("release:debian=13", "until a user releases it")]
     [InlineData("nginx=2 curl=", Either)]
     [InlineData("application:pihole=6", Either)]
     public void A_hold_says_what_ends_it(string held, string end)
@@ -37,18 +37,18 @@ public sealed class HoldWordsTests
     [Fact]
     public void A_hold_of_all_packages_ends_only_by_a_person_or_at_its_end()
     {
-        Assert.Equal($"{Rollback}until a person releases it", HoldWords.Of(OfAll));
+        Assert.Equal($"{Rollback}until a user releases it", HoldWords.Of(OfAll));
         Assert.EndsWith("releases it, at most until 30 Nov 2026", HoldWords.Of(OfAll with { ExpiresAt = Noon.AddDays(7) }));
     }
 
     [Fact]
     public void No_rollback_is_named_where_there_was_none() => Assert.StartsWith(
-        "Held since 23 Nov after a bad update, ", HoldWords.Of(OfAll with { Reason = "Update 1 has made the machine worse" }));
+        "Held since 23 Nov after a bad update, ", HoldWords.Of(OfAll with { Reason = "Update 1 has made the machine unhealthy" }));
 
     [Fact]
     public void The_roster_has_the_words_for_the_server_s_holds_and_none_for_a_person_s()
     {
         var roster = Roster.Of(View(Lab()), _ => [], new([]), [OfAll, OfAll with { IsOfRollback = false }], _ => (7, 45), Noon);
-        Assert.Equal([$"{Rollback}until a person releases it", null], roster.Holds.Select(hold => hold.Summary));
+        Assert.Equal([$"{Rollback}until a user releases it", null], roster.Holds.Select(hold => hold.Summary));
     }
 }

@@ -19,7 +19,7 @@ public sealed class AuditTextsTests
     [Theory]
     [InlineData("{0}.")]
     [InlineData("Worse after the update: {0}. Not rolled back.")]
-    [InlineData("the restored guest 101 fails its probes ({0}) and stays stopped")]
+    [InlineData("the restored guest 101 fails its health checks ({0}) and stays stopped")]
     public void The_message_of_a_failure_keeps_no_secret_of_a_probe(string sentence)
     {
         Probe[] probes = [new() { Port = 80 }, new() { Url = "http://localhost/hunter2?api_key=hunter2" }, new() { Command = Line }];

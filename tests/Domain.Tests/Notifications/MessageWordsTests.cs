@@ -34,11 +34,11 @@ public sealed class MessageWordsTests
     [Fact]
     public void A_digest_does_not_begin_with_its_title()
     {
-        var digest = Digest.Of("1", new Dictionary<string, RosterMachine>(), [], [], [], Noon);
+        var digest = Digest.Of("1", new Dictionary<string, RosterMachine>(), [], [], [], [], Noon);
 
         Assert.Equal(
             [
-                "Info: Digest: No machine was updated", "Machines: 0 fine, 0 with work to do, 0 urgent, 0 not checked.",
+                "Info: Digest: No machine was updated", "Machines: 0 up to date, 0 with pending work, 0 urgent, 0 not checked.",
                 $"From {Since} until {Until}. {Sender}",
             ],
             Said(digest with { Since = Noon, Until = Noon.AddHours(1) }));

@@ -25,7 +25,7 @@ public sealed class RestartGatesTests
         { "ha", "HA is unread" },
         { "ceph", "Ceph warns" },
         { "tasks", "a backup runs" },
-        { "restarts", "another is being restarted" },
+        { "restarts", "another is being rebooted" },
     };
 
     [Theory]

@@ -122,7 +122,7 @@ public sealed class ApplicationRulesTests
 
         var ended = OperationMachine.Report(operation, report, Some.Noon);
 
-        Assert.Matches("^Update undone: .*has stopped. No answer. Changes since", ended.Failure!.Message);
+        Assert.Matches("^Update rolled back: .*has stopped. No answer. Changes since", ended.Failure!.Message);
         Assert.Equal(isHeld ? ["application:wiki"] : null, RollbackHolds.Of(ended, [ended], [], Some.Noon)?.PackageNames);
     }
 

@@ -108,9 +108,9 @@ public sealed class BadUpdateHoldTests
     [Theory]
     [InlineData("Update 1 was rolled back", false, true)] // 990dc8d stored only the versions
     [InlineData("Update 1 was rolled back. Suspected is nginx", true, true)]
-    [InlineData("Update 1 has made the machine worse", true, false)]
+    [InlineData("Update 1 has made the machine unhealthy", true, false)]
     [InlineData("Task 1 rolled its guest back. The server had lost it, and the agent of pve1 remembered it", true, true)]
-    [InlineData("Task 1 left its guest worse. The server had lost it, and the agent of pve1 remembered it", true, false)]
+    [InlineData("Task 1 left its guest unhealthy. The server had lost it, and the agent of pve1 remembered it", true, false)]
     [InlineData("Edited before the upgrade", true, false)]
     public void A_released_version_s_hold_keeps_its_behaviour_when_its_reason_is_edited(string reason, bool isMarked, bool isReleased)
     {

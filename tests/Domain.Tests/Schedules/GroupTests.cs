@@ -106,7 +106,7 @@ public sealed class GroupTests
 
     [Theory]
     [InlineData(NodeStep.Pending, "pve1 would not be done by the end of the window.")]
-    [InlineData(NodeStep.Approval, "pve1 is updated, but the window has no time left for its restart.")]
+    [InlineData(NodeStep.Approval, "pve1 is updated, but the window has no time left for its reboot.")]
     public void A_scheduled_campaign_skips_a_node_that_does_not_fit_instead_of_halting(NodeStep step, string reason)
     {
         var order = new CampaignOrder(

@@ -18,7 +18,7 @@ public sealed class InstalledListsTests
         ["a check by a custom script"] = Run(2, null),
         ["an installation that never began"] = Failed(Install(2, null)) with { StartedAt = null },
         ["a restart of services"] = Run(2, "other") with { Mode = null, ServicesOnly = true },
-        ["a restart"] = Other(2, OperationKind.Reboot),
+        ["a reboot"] = Other(2, OperationKind.Reboot),
         ["a rollback that never began"] = Failed(Other(2, OperationKind.Rollback)) with { StartedAt = null },
         ["an update of another source"] = Install(2, "other") with { Source = "compose" },
     };

@@ -79,7 +79,7 @@ public sealed class MachineVerdictTests
 
         var reason = MachineVerdict.Of(Fine with { Restart = old }, Today).Restart.Reason;
 
-        Assert.EndsWith("Restart the machine: a restart of services leaves dbus, getty@tty1 alone.", reason, StringComparison.Ordinal);
+        Assert.EndsWith("Reboot the machine: a restart of services leaves dbus, getty@tty1 alone.", reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -109,10 +109,10 @@ public sealed class MachineVerdictTests
     {
         var old = Current with { OldCode = new([.. Enumerable.Range(1, 10).Select(number => $"s{number}")], []) };
         var ofGuest = MachineVerdict.Of(Fine with { Restart = old }, Today).Restart;
-        Assert.Equal("old code in 10 services", ofGuest.Summary);
+        Assert.Equal("outdated libraries in 10 services", ofGuest.Summary);
         Assert.EndsWith("s8 and 2 more. Restart them, or the whole machine.", ofGuest.Reason, StringComparison.Ordinal);
 
         var ofHost = MachineVerdict.Of(Fine with { Restart = old with { IsHost = true } }, Today).Restart;
-        Assert.Contains("Restart the host", ofHost.Reason, StringComparison.Ordinal);
+        Assert.Contains("Reboot the node", ofHost.Reason, StringComparison.Ordinal);
     }
 }

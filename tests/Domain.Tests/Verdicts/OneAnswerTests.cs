@@ -51,7 +51,7 @@ public sealed class OneAnswerTests
         Assert.Equal([InFleet], FleetSummary.Of([view.Overview]).NotLookedAt);
         Assert.All(Report(view).Machines, judged => Assert.Equal(("compliant", OnMachine), (judged.Status, judged.Remark)));
         Assert.Equal([InFleet], Report(view).NotLookedAt);
-        Assert.Contains(InFleet, Digest.Of("1", MachinesOf(view), [], [], [], Noon).Lines);
+        Assert.Contains(InFleet, Digest.Of("1", MachinesOf(view), [], [], [], [], Noon).Lines);
     }
 
     [Fact]
@@ -152,7 +152,7 @@ public sealed class OneAnswerTests
         Assert.True(Report(view).Machines[0] is { Status: "overdue", Machine: { Name: "web-01", Unchecked: null } });
         Assert.Equal(1, TrendDay.Of(MachinesOf(view), [], Noon).Overdue);
         Assert.Equal("lab: Ubuntu 20.04 ended on 2025-05-31, on web-01", Assert.Single(AlertsOf(view)).Text);
-        var digest = Digest.Of("1", MachinesOf(view), [], [], [], Noon);
+        var digest = Digest.Of("1", MachinesOf(view), [], [], [], [], Noon);
         Assert.Equal(AlertLevel.Warning, digest.Severity);
         Assert.Contains("Releases get no more fixes: Ubuntu 20.04 ended on 2025-05-31, on web-01.", digest.Lines);
 

@@ -42,7 +42,7 @@ public sealed class OtherSourceTests(ProtectionLab lab) : IClassFixture<Protecti
         Assert.Equal(packages, await Pending(good));
         Assert.Equal(packages.Length, await OpenInCompliance(good));
         await lab.Server.Until(
-            () => lab.Server.Get("/api/alerts"), alerts => $"{alerts}".Contains($"web-{bad}: Update undone"), "the alert");
+            () => lab.Server.Get("/api/alerts"), alerts => $"{alerts}".Contains($"web-{bad}: Update rolled back"), "the alert");
 
         // The rollback holds the bad version, so the next run leaves it alone.
         await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => $"{holds}".Contains(Item), "the hold");

@@ -156,7 +156,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         Assert.Equal(process, await lab.Lab.Start(vmid));
 
         await File.WriteAllTextAsync(archive, Encoding.Latin1.GetString(whole).Replace("=> 8080", "=> 8081"), Encoding.Latin1);
-        Assert.Contains("guest 100 fails its probes (port 8080 stopped answering)", await lab.Ctl(restore));
+        Assert.Contains("guest 100 fails its health checks (port 8080 stopped answering)", await lab.Ctl(restore));
         Assert.Equal("2.0", (await lab.Lab.Versions(vmid))["lab-web"]);
 
         await File.WriteAllBytesAsync(archive, whole);

@@ -97,7 +97,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
 
         await Inside(vmid, "rm /etc/nginx/conf.d/faulty.conf");
         Assert.Contains("nginx", Names(await lab.Ends(RestartServices(vmid), null), "services_restarted"));
-        Assert.DoesNotContain("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
+        Assert.DoesNotContain("is still marked as unhealthy", await lab.Ctl("probe", $"{vmid}"));
     }
 
     private async Task FaultyConfigurationWithoutCheck(int vmid)
@@ -188,10 +188,10 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         var update = await lab.Ends(Update(vmid), "service-failed");
 
         Assert.Contains("/etc/late.conf was changed while it ran", $"{update["failure"]!["message"]}");
-        Assert.Contains("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
+        Assert.Contains("is still marked as unhealthy", await lab.Ctl("probe", $"{vmid}"));
         Assert.Empty(await Holds(vmid));
         await Inside(vmid, "rm /etc/late.conf; systemctl start late");
-        Assert.DoesNotContain("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
+        Assert.DoesNotContain("is still marked as unhealthy", await lab.Ctl("probe", $"{vmid}"));
     }
 
     private async Task JobSupervisorAndPassphrase(int vmid)
@@ -221,7 +221,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
             {"name":"restarts","action":"reboot","options":{"old_code":true,"wait_seconds":0},"when":"0 0 29 2 *",
              "filter":"proxmox_vmid=='{{vmid}}'"}
             """);
-        await lab.Server.Until(Facet, facet => $"{facet["reason"]}".Contains("Restart the machine", StringComparison.Ordinal), "old code");
+        await lab.Server.Until(Facet, facet => $"{facet["reason"]}".Contains("Reboot the machine", StringComparison.Ordinal), "old code");
 
         Assert.Equal("apache2 needs a passphrase when it starts. Reboot the machine yourself, and enter it.", await Restart("skipped"));
         await Inside(vmid, "systemctl -q disable --now apache2");
@@ -252,7 +252,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
 
         var first = await lab.Ends(Update(vmid), "service-failed");
         await Inside(vmid, Apache + $"unlock; {Reinstall}");
-        Assert.DoesNotContain("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
+        Assert.DoesNotContain("is still marked as unhealthy", await lab.Ctl("probe", $"{vmid}"));
         var second = await lab.Ends(RestartServices(vmid), null);
         await Inside(vmid, "answers 443; update site 'systemctl --no-ask-password restart apache2 || :'");
         var third = await lab.Ends(lab.Start(vmid), "probe-failed");
@@ -285,7 +285,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         Assert.Equal(["nginx"], Names(update, "services_failed"));
         Assert.Equal(["libssl3t64"], update["packages"]!.AsArray().Select(package => $"{package!["name"]}"));
         await lab.Points(vmid, points => points.Any(point => (bool)point!["kept"]!));
-        Assert.Contains("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
+        Assert.Contains("is still marked as unhealthy", await lab.Ctl("probe", $"{vmid}"));
         Assert.Equal([$"{update["evidence"]!["snapshot"]!["name"]}"], lab.Snapshots(vmid));
         Assert.Empty(await Holds(vmid));
     }

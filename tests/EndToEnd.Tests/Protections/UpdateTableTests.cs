@@ -111,7 +111,7 @@ public sealed class UpdateTableTests(ITestOutputHelper output) : IAsyncLifetime
         await lab.Points(vmid, points => points.Any(point => $"{point!["name"]}" == healthy && (bool)point["kept"]!));
         if (update.Cure is null)
         {
-            Assert.Contains("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
+            Assert.Contains("is still marked as unhealthy", await lab.Ctl("probe", $"{vmid}"));
             Assert.Equal(1, await Alerts(vmid));
             return "left alone, snapshot kept, alert open";
         }

@@ -17,7 +17,7 @@ public sealed class UpdateWatchTests(ProtectionLab lab)
         Assert.Contains(healthy, lab.Snapshots(vmid));
         Assert.Contains($"snapshot {healthy} is kept", $"{next["warnings"]}");
         Assert.Equal("probe-failed", (string?)(await lab.Server.Get($"/api/agents/{vmid}"))["update_failure"]?["code"]);
-        Assert.Contains("is still marked as worse. tcp port 8080: gone", await lab.Ctl("probe", $"{vmid}"));
+        Assert.Contains("is still marked as unhealthy. tcp port 8080: gone", await lab.Ctl("probe", $"{vmid}"));
         await lab.Points(vmid, points => points.Any(point => (bool)point!["kept"]!));
 
         Assert.Contains("is accepted as it is", await lab.Ctl("accept", $"{vmid}", "--yes"));
@@ -34,7 +34,7 @@ public sealed class UpdateWatchTests(ProtectionLab lab)
         var ended = await lab.Server.Until(() => lab.Server.Get($"/api/reboots/{id}"), one => one["completed_at"] is not null, "its end");
         Assert.Equal("worse-after-restart", (string?)ended["failure"]?["code"]);
         Assert.Contains("port 8080 stopped answering", $"{ended["failure"]!["message"]}");
-        Assert.Contains("is still marked as worse", await lab.Ctl("probe", $"{vmid}"));
+        Assert.Contains("is still marked as unhealthy", await lab.Ctl("probe", $"{vmid}"));
         var point = Assert.Single((await lab.Server.Get($"/api/agents/{vmid}/restore-points")).AsArray())!;
         Assert.Equal((false, false), ((bool)point["kept"]!, (bool)point["default"]!));
         Assert.Contains("has no snapshot from just before that", await lab.Ctl("rollback", $"{vmid}", "--yes"));

@@ -17,7 +17,7 @@ public sealed class ConnectionTests
     private static readonly Message Hello = new("1", default, "Hello", ["text"], "/", []);
 
     [Theory]
-    [InlineData("self-signed", "nothing", "is not trusted: it is self-signed, or its authority is not known. If it is the right one, set")]
+    [InlineData("self-signed", "nothing", "is not trusted: it is self-signed, or its CA is not known. If it is the right one, set")]
     [InlineData("self-signed", "no fields", "update-ca-certificates")]
     [InlineData("self-signed", "its fingerprint", Reached)]
     [InlineData("self-signed", "itself", Reached)]

@@ -112,7 +112,7 @@ public sealed class PastedTargetTests
     [InlineData("ntfy", "url=my-topic|secret=tk_1", "url", "name the server")]
     [InlineData("ntfy", "url=https://ann:pw@n.lan/t|user=bob", "user", "another user")]
     [InlineData("ntfy", "url=https://n.lan/t|topic=7", "topic", "end of its address")]
-    [InlineData("ntfy", "url=https://n.lan/t|helo=a.lan", "helo", "Only mail")]
+    [InlineData("ntfy", "url=https://n.lan/t|helo=a.lan", "helo", "Only email")]
     [InlineData("discord", "url=https://discord.com/channels/1/2", "url", "Create a webhook")]
     [InlineData("slack", "url=https://acme.slack.com/archives/C1", "url", "Create a webhook")]
     [InlineData("webhook", "url=https://ann:pw@w.lan/", "url", "without a password")]
@@ -132,10 +132,10 @@ public sealed class PastedTargetTests
     [InlineData("mail", "to=a@b.c|server=m.lan 587", "server", "like smtp.example.org")]
     [InlineData("mail", "to=a@b.c|server=m.lan|helo=nanny", "helo", "full name")]
     [InlineData("mail", "to=a@b.c|server=m.lan|helo=a.lan\r\nRSET", "helo", "one line")]
-    [InlineData("sendmail", "to=a@b.c, d@", "to", "mail addresses")]
-    [InlineData("sendmail", "to=a@b.c, Ann Doe", "to", "mail addresses")]
-    [InlineData("sendmail", "to=Ann <a@b.c> Bob <d@e.f>", "to", "mail addresses")]
-    [InlineData("sendmail", "to=a@b.c\nBcc: d@e.f", "to", "mail addresses")]
+    [InlineData("sendmail", "to=a@b.c, d@", "to", "email addresses")]
+    [InlineData("sendmail", "to=a@b.c, Ann Doe", "to", "email addresses")]
+    [InlineData("sendmail", "to=Ann <a@b.c> Bob <d@e.f>", "to", "email addresses")]
+    [InlineData("sendmail", "to=a@b.c\nBcc: d@e.f", "to", "email addresses")]
     [InlineData("sendmail", "to=;", "to", "needs it")]
     public void A_wrong_value_is_refused_with_its_field_and_cure(string kind, string pasted, string field, string cure)
     {

@@ -82,7 +82,7 @@ internal static class MenuPlaces
         new("Scripts", "/scripts", "/scripts/"),
         new("Guest settings", ScopeLinks.List, "/protection", "/limits"),
         new("Advisories", "/settings/advisories"),
-        new("People", "/people", "/people/") { IsForAdministrators = true },
+        new("Users", "/people", "/people/") { IsForAdministrators = true },
         new("Audit log", "/audit") { IsForAdministrators = true });
 
     public static readonly MenuPlace[][] Parts =

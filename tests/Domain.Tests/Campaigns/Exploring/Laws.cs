@@ -19,17 +19,17 @@ internal static class Laws
         MayTouchCeph(world, work);
         if (world.Model.Order.ByHand && work.Kind is NodeWork.PatchGuests or NodeWork.PatchNode or NodeWork.Reboot)
         {
-            throw new BrokenLaw($"{work.Kind} is asked for, which a person was to do.");
+            throw new BrokenLaw($"{work.Kind} is asked for, which a user was to do.");
         }
 
         if (world.Nodes.Any(node => node.IsHalfDone))
         {
-            throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} in the middle of a person's upgrade.");
+            throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} in the middle of a user's upgrade.");
         }
 
         if (world.Model.Order.ByHand && world.Nodes.Any(node => node.NeedsReboot))
         {
-            throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} before the restart that ends a person's upgrade.");
+            throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} before the restart that ends a user's upgrade.");
         }
 
         if (work.Kind is NodeWork.MaintenanceOff or NodeWork.CephFlagsOff or NodeWork.StartGuest
@@ -169,7 +169,7 @@ internal static class Laws
 
         if (world.Model.Osds is CephUpdate.OldCode && work.Kind is NodeWork.Reboot or NodeWork.MoveGuest or NodeWork.StopGuest)
         {
-            throw new BrokenLaw($"{work.Kind} is asked for, where the restart of an OSD is enough.");
+            throw new BrokenLaw($"{work.Kind} is asked for, where the reboot of an OSD is enough.");
         }
     }
 

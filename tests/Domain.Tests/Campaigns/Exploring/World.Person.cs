@@ -40,19 +40,19 @@ internal sealed partial record World
         if (node.IsHalfDone)
         {
             yield return (
-                "a person finishes the upgrade", () => With(index, node with { IsHalfDone = false, Release = 9, NeedsReboot = true }));
+                "a user finishes the upgrade", () => With(index, node with { IsHalfDone = false, Release = 9, NeedsReboot = true }));
         }
         else if (node.Release is 8 && isHeld && !current.Approved && Campaign.Status is not CampaignStatus.Aborting)
         {
-            yield return ("a person begins the upgrade", () => With(index, node with { IsHalfDone = true }));
+            yield return ("a user begins the upgrade", () => With(index, node with { IsHalfDone = true }));
         }
         else if (node.Release is 8 && IsToldToUpgrade)
         {
-            yield return ("a person upgrades it after all", () => With(index, node with { Release = 9, IsHalfDone = true }));
+            yield return ("a user upgrades it after all", () => With(index, node with { Release = 9, IsHalfDone = true }));
         }
         else if (node.NeedsReboot)
         {
-            yield return ("a person restarts the node", () => Down(index));
+            yield return ("a user restarts the node", () => Down(index));
         }
     }
 }

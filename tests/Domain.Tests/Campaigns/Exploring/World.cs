@@ -228,16 +228,16 @@ internal sealed partial record World(
 
     private IEnumerable<(string, Outcome<CampaignState>)> People()
     {
-        yield return ("a person pauses it", CampaignMachine.Pause(Campaign, "admin", Now));
-        yield return ("a person resumes it", CampaignMachine.Resume(Campaign, "admin", null, Now));
-        yield return ("a person aborts it", CampaignMachine.Abort(Campaign, "admin", Now));
+        yield return ("a user pauses it", CampaignMachine.Pause(Campaign, "admin", Now));
+        yield return ("a user resumes it", CampaignMachine.Resume(Campaign, "admin", null, Now));
+        yield return ("a user aborts it", CampaignMachine.Abort(Campaign, "admin", Now));
         if (Campaign.Current is { } node)
         {
-            yield return ("a person approves", CampaignMachine.Approve(Campaign, node.Node, "admin", Now));
+            yield return ("a user approves", CampaignMachine.Approve(Campaign, node.Node, "admin", Now));
             if (Model.SkipsHosts && HostSkips.Skip(Campaign, node.Node, Picture(), "admin", Now) is { IsRefused: false } skipped)
             {
                 Laws.MaySkip(this, node.Node);
-                yield return ("a person skips the node", skipped);
+                yield return ("a user skips the node", skipped);
             }
         }
     }

@@ -9,7 +9,7 @@ internal static class AlertWords
 {
     public static readonly (string Kind, string Title, (string Path, string Label, string? Hint)[] Fields)[] Targets =
     [
-        ("mail", "Mail", [To, ("server", "SMTP server", "Such as smtp.example.org or mail.lan:25"), ("user", "User", "If it needs one"),
+        ("mail", "Email", [To, ("server", "SMTP server", "Such as smtp.example.org or mail.lan:25"), ("user", "User", "If it needs one"),
             ("secret", "Password", null), ("from", "From", "Empty: the user, else the recipient")]),
         ("ntfy", "ntfy",
             [("url", "Topic address", "Such as https://ntfy.sh/a-name-nobody-guesses"),
@@ -27,7 +27,7 @@ internal static class AlertWords
                 Hook, ("secret", "Key", "For an HMAC, and for {{secret}} in your JSON"),
                 ("template", "Own JSON", """Such as {"text": "{{title}}"}. Write {{secret}} for the key"""),
             ]),
-        ("sendmail", "sendmail", [("to", "To", "The packaged service can't run sendmail: there, use Mail with the server localhost")]),
+        ("sendmail", "sendmail", [("to", "To", "The packaged service can't run sendmail: there, use Email with the server localhost")]),
     ];
 
     /// <summary>How mail is encrypted on its way to the SMTP server.</summary>

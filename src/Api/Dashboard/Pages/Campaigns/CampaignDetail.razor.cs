@@ -176,7 +176,7 @@ public partial class CampaignDetail
     private async Task Pause()
     {
         const string Effects = "The step that is under way is finished, and nothing new begins until it is resumed.\n"
-            + "A host whose guests have left may stay empty and in maintenance mode until then.";
+            + "A node whose guests have left may stay empty and in maintenance mode until then.";
         if (await Dialogs.Confirm("Pause the rolling update?", Effects, "Pause"))
         {
             await Ask("pause", null, "Paused.");
@@ -197,7 +197,7 @@ public partial class CampaignDetail
     {
         var name = Show.Line(guest.Name, 80);
         var next = one.HaltedAt.Count > 1 ? "It stays halted at the other guests." : "It goes on at once.";
-        var text = $"This rolling update does not update {name}. The guest still moves or stops when its host restarts.\n{next}";
+        var text = $"This rolling update does not update {name}. The guest still migrates or stops when its host reboots.\n{next}";
         if (await Dialogs.Confirm($"Skip {name}?", text, "Skip this guest"))
         {
             await Ask("skip", new SkipRequest(guest.Id), $"{name} is skipped.");
@@ -207,9 +207,9 @@ public partial class CampaignDetail
     private async Task Skip(CampaignView one, HaltedHost host)
     {
         var isUpdated = one.Nodes.Any(node => node.Node == host.Node && node.PatchedAt is not null);
-        var left = isUpdated ? "keeps its updates, and is not restarted" : "is not updated and not restarted";
-        var text = $"{host.Node} {left}. Its guests stay where they are.\nThe next host begins at once, if the cluster is healthy.";
-        if (await Dialogs.Confirm($"Skip {host.Node}?", text, "Skip this host"))
+        var left = isUpdated ? "keeps its updates, and is not rebooted" : "is not updated and not rebooted";
+        var text = $"{host.Node} {left}. Its guests stay where they are.\nThe next node begins at once, if the cluster is healthy.";
+        if (await Dialogs.Confirm($"Skip {host.Node}?", text, "Skip this node"))
         {
             await Ask("skip-host", new SkipHostRequest(host.Node.Value), $"{host.Node} is skipped.");
         }
@@ -218,10 +218,10 @@ public partial class CampaignDetail
     private async Task End()
     {
         const string Effects = "No further step starts, and running steps stop where they can.\n"
-            + "Maintenance mode and Ceph's flags come off and guests move back. Installed updates stay.\n"
+            + "Maintenance mode and Ceph's flags come off and guests migrate back. Installed updates stay.\n"
             + "The rolling update can't be resumed afterwards.";
         var first = campaign.Value?.HeldHost is { } held
-            ? $"It first waits until {held.Node} is online and dpkg has finished. No restart may be pending.\n"
+            ? $"It first waits until {held.Node} is online and dpkg has finished. No reboot may be pending.\n"
             : null;
         if (await Dialogs.Confirm("End the rolling update?", first + Effects, "End", dangerous: true))
         {
@@ -231,18 +231,18 @@ public partial class CampaignDetail
 
     private async Task Approve(CampaignView one, NodeProgress node)
     {
-        var text = "Its guests move away or stop, it restarts, and they come back. That may begin at once.\n"
+        var text = "Its guests migrate away or stop, it reboots, and they come back. That may begin at once.\n"
             + $"{one.Order.RequestedBy} started the rolling update.";
-        if (await Dialogs.Confirm($"Approve the restart of {node.Node}?", text, "Approve the restart", dangerous: true))
+        if (await Dialogs.Confirm($"Approve the reboot of {node.Node}?", text, "Approve the reboot", dangerous: true))
         {
-            await Ask("approve", new ApproveRequest(node.Node.Value), $"The restart of {node.Node} is approved.");
+            await Ask("approve", new ApproveRequest(node.Node.Value), $"The reboot of {node.Node} is approved.");
         }
     }
 
     private async Task GoOn(HeldHost host)
     {
-        const string Effects = "It waits until the host is online, dpkg has finished, no restart is pending and Ceph is healthy.\n"
-            + "Then the guests move back, and the next host is emptied.";
+        const string Effects = "It waits until the node is online, dpkg has finished, no reboot is pending and Ceph is healthy.\n"
+            + "Then the guests migrate back, and the next node is drained.";
         if (await Dialogs.Confirm($"Is your work on {host.Node} done?", Effects, "Go on"))
         {
             await Ask("approve", new ApproveRequest(host.Node.Value), $"It goes on when {host.Node} is well.");
@@ -251,7 +251,7 @@ public partial class CampaignDetail
 
     private async Task GiveUp(HeldHost host)
     {
-        const string Effects = "The rolling update ends at once. Maintenance mode and Ceph's flag stay set, and no guest moves back.\n"
+        const string Effects = "The rolling update ends at once. Maintenance mode and Ceph's flag stay set, and no guest migrates back.\n"
             + "This page then lists the commands that remove them.";
         if (await Dialogs.Confirm($"Stop waiting for {host.Node}?", Effects, "Stop waiting", dangerous: true))
         {

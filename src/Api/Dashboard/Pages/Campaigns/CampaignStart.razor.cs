@@ -198,12 +198,12 @@ public partial class CampaignStart
         var minutes = shown.Nodes.Sum(node => ExpectedTime.Of(node, shown.Order, last).Minutes);
         if (shown.Order.ByHand)
         {
-            return $"{Show.Count(shown.Nodes.Count, "host")}, no time limit";
+            return $"{Show.Count(shown.Nodes.Count, "node")}, no time limit";
         }
 
         var restarts = shown.Nodes.Count(node => node.Forecast?.Restart.Outlook is RestartOutlook.Expected);
-        var expected = restarts is 0 ? string.Empty : $", {Show.Count(restarts, "restart")} expected";
-        return $"{Show.Count(shown.Nodes.Count, "host")}{expected}, about {CampaignWords.Time(TimeSpan.FromMinutes(minutes))}";
+        var expected = restarts is 0 ? string.Empty : $", {Show.Count(restarts, "reboot")} expected";
+        return $"{Show.Count(shown.Nodes.Count, "node")}{expected}, about {CampaignWords.Time(TimeSpan.FromMinutes(minutes))}";
     }
 
     private Dictionary<string, object?> Body()

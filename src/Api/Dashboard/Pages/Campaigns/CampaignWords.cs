@@ -49,15 +49,15 @@ internal static partial class CampaignWords
             _ when campaign.HeldHost is { } held => CampaignWaits.Headline(held),
             _ when campaign.Order.ByHand && current.Step is NodeStep.Ready or NodeStep.LastLook or NodeStep.Approval => $"Checking {host}",
             _ when current is { Step: NodeStep.Approval, RestartedDaemons: not null } => $"The restart of Ceph on {host} needs approval",
-            _ when current.Step is NodeStep.Approval => $"The restart of {host} needs approval",
+            _ when current.Step is NodeStep.Approval => $"The reboot of {host} needs approval",
             _ when current is { RestartedDaemons: not null, Step: not NodeStep.Settle } => $"Restarting Ceph's daemons on {host}",
-            _ when current.Step is NodeStep.Ready or NodeStep.LastLook => $"Checking before the restart of {host}",
+            _ when current.Step is NodeStep.Ready or NodeStep.LastLook => $"Checking before the reboot of {host}",
             _ when campaign.Order.Mode is PatchMode.DryRun => $"Checking {host} for updates",
             HostPhase.UpdateGuests => $"Updating the guests of {host}",
             HostPhase.UpdateHost => $"Updating {host}",
-            HostPhase.MoveGuests => $"Moving the guests off {host}",
-            HostPhase.Restart => current.Step is NodeStep.Reboot ? $"Restarting {host}" : $"Waiting for {host} to report",
-            HostPhase.MoveBack => $"Moving the guests back to {host}",
+            HostPhase.MoveGuests => $"Migrating the guests off {host}",
+            HostPhase.Restart => current.Step is NodeStep.Reboot ? $"Rebooting {host}" : $"Waiting for {host} to report",
+            HostPhase.MoveBack => $"Migrating the guests back to {host}",
             HostPhase.Verify => $"Verifying {host}",
             _ => $"Checking {host}",
         };
@@ -83,10 +83,10 @@ internal static partial class CampaignWords
     {
         if (order.ByHand)
         {
-            return "Empty each host and wait for a person";
+            return "Drain each node and wait for a user";
         }
 
-        var what = order.Guests is GuestsFirst.None ? "Hosts only" : "Guests first";
+        var what = order.Guests is GuestsFirst.None ? "Nodes only" : "Guests first";
         if (order.Mode is PatchMode.DryRun)
         {
             return $"{what} · only check for updates";
@@ -96,9 +96,9 @@ internal static partial class CampaignWords
         [
             what,
             order.SecurityOnly ? "only security updates" : null,
-            order.Reboot is RebootPolicy.Never ? "no restarts" : $"restart {Of(order.Reboot).Replace('-', ' ')}",
-            order.ApproveReboots ? "ask before each restart" : null,
-            order.OnFailure is FailurePolicy.Stop ? "halt if a host fails" : "skip a host that fails",
+            order.Reboot is RebootPolicy.Never ? "no reboots" : $"restart {Of(order.Reboot).Replace('-', ' ')}",
+            order.ApproveReboots ? "ask before each reboot" : null,
+            order.OnFailure is FailurePolicy.Stop ? "halt if a node fails" : "skip a node that fails",
         ];
         return string.Join(" · ", parts.OfType<string>());
     }
@@ -122,7 +122,7 @@ internal static partial class CampaignWords
         (GuestWay.ShutDown, _) => "Shut down, start afterwards",
         (GuestWay.Leave, _) => "Goes down with its host",
         (_, GuestType.Qemu) => "Live, keeps running",
-        _ => "Stop, move, start",
+        _ => "Stop, migrate, start",
     };
 
     /// <summary>A guest's kind and number, as Proxmox VE writes them.</summary>
@@ -131,7 +131,7 @@ internal static partial class CampaignWords
     /// <summary>A condition's name for a person.</summary>
     public static string Check(string name) => name switch
     {
-        "nodes" => "Hosts",
+        "nodes" => "Nodes",
         "ha" => "HA",
         Gates.HaPinned => "HA services",
         "qdevice" => "QDevice",
@@ -219,13 +219,13 @@ internal static partial class CampaignWords
         NodeStep.Patch => "updating",
         NodeStep.Assess => "restart needed?",
         NodeStep.Approval => "waiting for approval",
-        NodeStep.Ready or NodeStep.LastLook => "checking before the restart",
+        NodeStep.Ready or NodeStep.LastLook => "checking before the reboot",
         NodeStep.CephFlagsOn => "preparing Ceph",
-        NodeStep.MaintenanceOn or NodeStep.Drain => "moving guests",
+        NodeStep.MaintenanceOn or NodeStep.Drain => "migrating guests",
         NodeStep.Reboot => "restarting",
         NodeStep.CephRestart => "restarting a daemon of Ceph",
         NodeStep.Back => "waiting for it to come back",
-        NodeStep.MaintenanceOff or NodeStep.GuestsHome => "moving guests back",
+        NodeStep.MaintenanceOff or NodeStep.GuestsHome => "migrating guests back",
         NodeStep.CephFlagsOff => "clearing Ceph's noout",
         NodeStep.Settle => "verifying",
         NodeStep.Done => "done",
@@ -241,7 +241,7 @@ internal static partial class CampaignWords
     public static string Progress(CampaignView campaign)
     {
         var (ended, failed, skipped) = (campaign.Nodes.Count(node => node.Step.IsEnd()), campaign.Nodes.Count(node => node.Step is NodeStep.Failed), campaign.Nodes.Count(node => node.Step is NodeStep.Skipped));
-        return $"{ended - failed - skipped} of {Show.Count(campaign.Nodes.Count, "host")} done"
+        return $"{ended - failed - skipped} of {Show.Count(campaign.Nodes.Count, "node")} done"
             + $"{(failed > 0 ? $", {failed} failed" : string.Empty)}{(skipped > 0 ? $", {skipped} skipped" : string.Empty)}";
     }
 

@@ -267,9 +267,9 @@ public sealed record HostLine(
     private string NameOf(HostPhase phase) => (phase, Campaign.Order.Mode) switch
     {
         (HostPhase.UpdateGuests, PatchMode.DryRun) => "Check guests for updates",
-        (HostPhase.UpdateHost, PatchMode.DryRun) => "Check host for updates",
+        (HostPhase.UpdateHost, PatchMode.DryRun) => "Check node for updates",
         (HostPhase.UpdateGuests, _) => "Update guests",
-        (HostPhase.UpdateHost, _) => "Update host",
+        (HostPhase.UpdateHost, _) => "Update node",
         (HostPhase.Restart, _) when Campaign.Order.ByHand => "Your work",
         (HostPhase.Restart, _) when Host.RestartedDaemons is not null => "Restart Ceph",
         (HostPhase.Restart, _) => "Reboot",
@@ -306,10 +306,10 @@ public sealed record HostLine(
             (HostPhase.Restart, RestartOutlook.Expected) => "expected",
             (HostPhase.Restart, RestartOutlook.Possible) => "possible",
             (HostPhase.Restart, RestartOutlook.NotExpected) => "not expected",
-            (HostPhase.Restart, RestartOutlook.None) => "no restart",
+            (HostPhase.Restart, RestartOutlook.None) => "no reboot",
             (HostPhase.Restart, _) => "not known yet",
             (HostPhase.MoveGuests, RestartOutlook.Expected) when down > 0 => down is 1 ? "1 goes down" : $"{down} go down",
-            (HostPhase.MoveGuests or HostPhase.MoveBack, not RestartOutlook.Expected) => "if it restarts",
+            (HostPhase.MoveGuests or HostPhase.MoveBack, not RestartOutlook.Expected) => "if it reboots",
             (HostPhase.MoveBack, _) when (Host.Guests ?? Plan?.Guests) is { } moves => Show.Count(moves.Count, "guest"),
             (HostPhase.Verify, _) => CampaignWords.Time(
                 TimeSpan.FromSeconds(Campaign.Order.Canary == Host.Node

@@ -142,31 +142,31 @@ public sealed class OrderForm
         {
             Choices = [("dry-run", "check for updates"), ("apply", "install updates")],
         },
-        new("by_hand", "Who updates the hosts", "false", OrderFieldKind.Switch, "Each host is emptied, and then it waits for you.")
+        new("by_hand", "Who updates the nodes", "false", OrderFieldKind.Switch, "Each node is drained, and then it waits for you.")
         {
-            Choices = [("false", "the rolling update"), ("true", "a person")],
+            Choices = [("false", "the rolling update"), ("true", "a user")],
         },
-        new("reboot", "Restart a host", "if-needed", OrderFieldKind.Choice, "A new kernel needs it, for example.")
+        new("reboot", "Reboot a node", "if-needed", OrderFieldKind.Choice, "A new kernel needs it, for example.")
         {
             Choices = [("if-needed", "if it needs it"), ("always", "always"), ("never", "never")],
         },
-        new("approve_reboots", "Approval of restarts", "false", OrderFieldKind.Switch, "It waits before each restart.")
+        new("approve_reboots", "Approval of reboots", "false", OrderFieldKind.Switch, "It waits before each reboot.")
         {
-            Choices = [("false", "not needed"), ("true", "a person approves each")],
+            Choices = [("false", "not needed"), ("true", "a user approves each")],
         },
-        new("on_failure", "If a host fails", "stop", OrderFieldKind.Choice, "What was changed for it is put back.")
+        new("on_failure", "If a node fails", "stop", OrderFieldKind.Choice, "What was changed for it is put back.")
         {
             Choices = [("stop", "halt and wait"), ("skip-node", "go on with the next")],
         },
-        new("drain", "Guests of a host that restarts", "migrate", OrderFieldKind.Choice, "What can't move is shut down.")
+        new("drain", "Guests of a node that reboots", "migrate", OrderFieldKind.Choice, "What can't migrate is shut down.")
         {
             Choices = [("migrate", "move"), ("shutdown", "shut down"), ("leave", "leave")],
         },
-        new("remove_snapshots", "Snapshots that keep a guest from moving", "false", OrderFieldKind.Switch, "Only those of NannyOrleans.")
+        new("remove_snapshots", "Snapshots that keep a guest from migrating", "false", OrderFieldKind.Switch, "Only those of NannyOrleans.")
         {
-            Choices = [("false", "keep them"), ("true", "remove them before the move")],
+            Choices = [("false", "keep them"), ("true", "remove them before the migration")],
         },
-        new("security_only", "Updates", "false", OrderFieldKind.Switch, "On hosts and guests.")
+        new("security_only", "Updates", "false", OrderFieldKind.Switch, "On nodes and guests.")
         {
             Choices = [("false", "all"), ("true", "only security updates")],
         },
@@ -175,28 +175,28 @@ public sealed class OrderForm
             Choices = [("none", "none"), ("tagged", "those with a tag"), ("all", "all that run")],
         },
         new("guest_tag", "Tag of those guests", "", OrderFieldKind.Text, "Only for “those with a tag”."),
-        new("restart_services", "Services in those guests", "", OrderFieldKind.Switch, "Those that run old code after the update.")
+        new("restart_services", "Services in those guests", "", OrderFieldKind.Switch, "Those that use outdated libraries after the update.")
         {
             Choices = [("", "as each guest is set up"), ("true", "restart them"), ("false", "only if a group asks")],
         },
         new("exclusions", "Skip these packages", "", OrderFieldKind.Names, "Names or patterns with *, separated by commas."),
-        new("nodes", "Hosts, in this order", "", OrderFieldKind.Names, "Separated by commas. Empty: all, in the best order."),
-        new("canary", "Test on this host first", "", OrderFieldKind.Text, "It is watched before the next one begins."),
+        new("nodes", "Nodes, in this order", "", OrderFieldKind.Names, "Separated by commas. Empty: all, in the best order."),
+        new("canary", "Test on this node first", "", OrderFieldKind.Text, "It is watched before the next one begins."),
         new("soak_seconds", "Watch it for", "3600", OrderFieldKind.Seconds, "Seconds, 0 to 604800."),
-        new("window_end", "End of the window", "", OrderFieldKind.Text, "No host begins after it."),
-        new("without_quorum", "If a restart would cost quorum", "stop", OrderFieldKind.Choice, "As with two hosts and no QDevice.")
+        new("window_end", "End of the window", "", OrderFieldKind.Text, "No node begins after it."),
+        new("without_quorum", "If a reboot would cost quorum", "stop", OrderFieldKind.Choice, "As with two nodes and no QDevice.")
         {
-            Choices = [("stop", "don't start"), ("patch-only", "update, but don't restart")],
+            Choices = [("stop", "don't start"), ("patch-only", "update, but don't reboot")],
         },
-        new("ha_pinned", "HA services that can't move", "refuse", OrderFieldKind.Choice, "Such as a container with a bind mount.")
+        new("ha_pinned", "HA services that can't migrate", "refuse", OrderFieldKind.Choice, "Such as a container with a bind mount.")
         {
-            Choices = [("refuse", "don't restart their host"), ("stop", "have HA stop and start them")],
+            Choices = [("refuse", "don't reboot their host"), ("stop", "have HA stop and start them")],
         },
         new("ceph_flags", "Ceph's noout flag", "true", OrderFieldKind.Switch, "It keeps Ceph from moving data.")
         {
-            Choices = [("true", "set it while a host restarts"), ("false", "leave it alone")],
+            Choices = [("true", "set it while a node reboots"), ("false", "leave it alone")],
         },
-        new("restart_ceph", "Ceph's old code, if hosts never restart", "false", OrderFieldKind.Switch, "No guest moves for it.")
+        new("restart_ceph", "Outdated Ceph daemons, if nodes never reboot", "false", OrderFieldKind.Switch, "No guest migrates for it.")
         {
             Choices = [("false", "leave it"), ("true", "restart the daemons")],
         },
@@ -205,17 +205,17 @@ public sealed class OrderForm
             Choices = [("false", "keep them"), ("true", "remove them")],
         },
         new("accept_warnings", "Accept these warnings", "", OrderFieldKind.Names, "Of Ceph, ZFS or the next boot. The plan names them."),
-        new("accept_repository_problems", "Hosts with repository problems", "false", OrderFieldKind.Switch,
+        new("accept_repository_problems", "Nodes with repository problems", "false", OrderFieldKind.Switch,
             "Such as a missing subscription.")
         {
             Choices = [("false", "wait"), ("true", "update anyway")],
         },
         new("limits.gate_seconds", "Wait for checks", "1800", OrderFieldKind.Seconds, "Seconds, then it halts.") { IsRare = true },
-        new("limits.patch_seconds", "Update of a host or its guests", "7200", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
-        new("limits.drain_seconds", "Moving guests", "1800", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
-        new("limits.reboot_seconds", "A restart", "1800", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
+        new("limits.patch_seconds", "Update of a node or its guests", "7200", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
+        new("limits.drain_seconds", "Migrating guests", "1800", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
+        new("limits.reboot_seconds", "A reboot", "1800", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
         new("limits.switch_seconds", "Maintenance mode, Ceph's flag", "300", OrderFieldKind.Seconds, "Seconds at most.") { IsRare = true },
-        new("limits.settle_seconds", "Verify a host for", "60", OrderFieldKind.Seconds, "Seconds.") { IsRare = true },
+        new("limits.settle_seconds", "Verify a node for", "60", OrderFieldKind.Seconds, "Seconds.") { IsRare = true },
     ];
 }
 

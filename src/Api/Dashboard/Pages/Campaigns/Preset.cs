@@ -19,12 +19,12 @@ public sealed record Preset(string Name, string Label, string Hint, IReadOnlyLis
     /// <summary>All but the last, which only a cluster has that was updated before.</summary>
     public static readonly IReadOnlyList<Preset> All =
     [
-        new("everything", "Everything", "Each host after its guests", ["mode:apply", "guests:all"]),
-        new(Containers, "Containers only", "No host is touched", ["mode:apply", "guests:all"]),
-        new("hosts", "Hosts only", "Guests are not updated", ["mode:apply"]),
-        new("security", "Security updates only", "On guests and hosts",
+        new("everything", "Everything", "Each node after its guests", ["mode:apply", "guests:all"]),
+        new(Containers, "Containers only", "No node is touched", ["mode:apply", "guests:all"]),
+        new("hosts", "Nodes only", "Guests are not updated", ["mode:apply"]),
+        new("security", "Security updates only", "On guests and nodes",
             ["mode:apply", "guests:all", "security_only:true"]),
-        new(ByHand, "Empty each host and wait for me", "You upgrade and restart it", ["mode:apply", "by_hand:true"]),
+        new(ByHand, "Drain each node and wait for me", "You upgrade and reboot it", ["mode:apply", "by_hand:true"]),
     ];
 
     /// <summary>True for a setting that says what is updated, and so is a preset's.</summary>

@@ -326,7 +326,7 @@ public partial class AgentDetails
                 + "A rolling update migrates them first, and keeps quorum.",
             _ => "It is shut down and started again, which interrupts everything that runs in it.",
         };
-        if (!await Dialogs.Confirm($"Restart {name}?", effects, "Restart", dangerous: true))
+        if (!await Dialogs.Confirm($"Reboot {name}?", effects, "Reboot", dangerous: true))
         {
             return;
         }

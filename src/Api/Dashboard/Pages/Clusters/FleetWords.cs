@@ -81,7 +81,7 @@ internal static class FleetWords
             return WithoutWork(facet, counts, "No fix is missing");
         }
 
-        var figure = Show.Count(counts.Urgent + counts.NeedsWork, "machine needs work", "machines need work");
+        var figure = Show.Count(counts.Urgent + counts.NeedsWork, "machine needs attention", "machines need attention");
         var urgent = Counted(counts.Urgent, "has an exploited one", "have an exploited one");
         return facet with { Figure = figure, Detail = Sentences(urgent, NotChecked(counts)) };
     }
@@ -102,7 +102,7 @@ internal static class FleetWords
             return WithoutWork(facet, counts, "Nothing newer");
         }
 
-        var needingWork = Show.Count(counts.NeedsWork, "machine needs work", "machines need work");
+        var needingWork = Show.Count(counts.NeedsWork, "machine needs attention", "machines need attention");
         return facet with { Figure = needingWork, Detail = NotChecked(counts) };
     }
 
@@ -121,7 +121,7 @@ internal static class FleetWords
 
         if (counts.NeedsWork > 0)
         {
-            var figure = Show.Count(counts.NeedsWork, "machine needs work", "machines need work");
+            var figure = Show.Count(counts.NeedsWork, "machine needs attention", "machines need attention");
             return facet with { Figure = figure, Detail = NotChecked(counts), Page = "/guests?state=needs-work" };
         }
 
@@ -136,7 +136,7 @@ internal static class FleetWords
             return WithoutWork(facet, counts, "None needed");
         }
 
-        var detail = Sentences(counts.NeedsWork is 1 ? "still runs old code" : "still run old code", NotChecked(counts));
+        var detail = Sentences(counts.NeedsWork is 1 ? "still uses outdated libraries" : "still use outdated libraries", NotChecked(counts));
         return facet with { Figure = Show.Count(counts.NeedsWork, "machine"), Detail = detail };
     }
 
@@ -159,7 +159,7 @@ internal static class FleetWords
         { Fine: 0, Unknown: 0 } => facet with { Figure = DoesNotApply },
         { Fine: 0 } => facet with { Figure = "Not checked", Detail = Show.Count(counts.Unknown, "machine") },
         { Unknown: 0 } => facet with { Figure = allFine, Detail = Show.Count(counts.Fine, "machine") },
-        _ => facet with { Figure = Show.Count(counts.Fine, "machine is fine", "machines are fine"), Detail = NotChecked(counts) },
+        _ => facet with { Figure = Show.Count(counts.Fine, "machine is up to date", "machines are up to date"), Detail = NotChecked(counts) },
     };
 
     private static string? NotChecked(VerdictCounts counts) =>

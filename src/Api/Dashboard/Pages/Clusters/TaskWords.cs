@@ -2,6 +2,7 @@ using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
@@ -9,9 +10,6 @@ namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 /// <summary>A task in a few words, for the page of its machine.</summary>
 internal static class TaskWords
 {
-    /// <summary>How the message of an update begins that was rolled back.</summary>
-    public const string Undone = "Update undone: ";
-
     /// <summary>What it does, while it has not ended.</summary>
     public static string Now(PatchView task) =>
         task is { Work: WorkKind.Install, Status: OperationStatus.Pending } ? "Waiting to install updates…" : $"{task.Work.Words().Doing}…";
@@ -20,8 +18,8 @@ internal static class TaskWords
     public static string Title(PatchView task) => task switch
     {
         { CompletedAt: null } => Now(task),
-        { Failure.Code: JobCode.RolledBack, Work: WorkKind.ReleaseUpgrade } => $"{Kind(task)} undone",
-        { Failure.Code: JobCode.RolledBack } => "Update undone",
+        { Failure.Code: JobCode.RolledBack, Work: WorkKind.ReleaseUpgrade } => $"{Kind(task)} rolled back",
+        { Failure.Code: JobCode.RolledBack } => "Update rolled back",
         { Failure.Code: JobCode.Reverted } => "Update reverted",
         { Status: OperationStatus.Cancelled } => $"{Kind(task)} cancelled",
         { Status: not OperationStatus.Succeeded } => $"{Kind(task)} failed",
@@ -37,8 +35,7 @@ internal static class TaskWords
     /// <summary>Its result, and who asked for it.</summary>
     public static string Detail(PatchView task) => task switch
     {
-        { Failure.Message: var message } when message.StartsWith(Undone, StringComparison.Ordinal) =>
-            Wording.Capital(message[Undone.Length..]),
+        { Failure.Message: var message } when RollbackText.FindCause(message) is { } cause => Wording.Capital(cause),
         { Failure: { } failure } => failure.Message,
         { CompletedAt: not null, Summary: { } summary } when HasOwnWords(task) => $"{summary} · by {task.RequestedBy}",
         { Mode: PatchMode.DryRun, TotalCount: 0, Gaps: [_, ..] } => $"Fixes can't arrive · by {task.RequestedBy}",

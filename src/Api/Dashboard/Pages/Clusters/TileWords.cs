@@ -35,7 +35,7 @@ internal static class TileWords
         var (name, worst) = facets.All.MaxBy(named => named.Facet.State);
         if (worst.State is not FacetState.Urgent && worst.Code is not FacetCode.Worse && row.InstallFailure is { } failure)
         {
-            return JobCode.IsUndone(failure.Code) ? "Update undone" : "Last update failed";
+            return JobCode.IsUndone(failure.Code) ? "Update rolled back" : "Last update failed";
         }
 
         return worst.Code switch

@@ -15,9 +15,9 @@ internal static class UpdateWords
         GuestRow { UpdateImage: false } => "It was made from an image, so it is not updated. “Edit…” can change that.",
         { UpdateStatus: null } => "Its updates are not checked here.",
         { UpdateStatus: "up-to-date", Facets.Restart.NeedsWork: true } when HasOthersOpen(row) =>
-            "All package updates are installed. Old code still runs.",
+            "All package updates are installed. Outdated libraries are still in use.",
         { UpdateStatus: "up-to-date" } when HasOthersOpen(row) => "No package updates are pending.",
-        { UpdateStatus: "up-to-date", Facets.Restart.NeedsWork: true } => "All updates are installed. Old code still runs.",
+        { UpdateStatus: "up-to-date", Facets.Restart.NeedsWork: true } => "All updates are installed. Outdated libraries are still in use.",
         { UpdateStatus: "up-to-date" } => "No updates are pending.",
         { UpdateStatus: "pending" } => $"It lacks {Show.Count(row.PendingUpdates ?? 0, "update")}. The next check lists the packages.",
         { Facets.Packages.Code: FacetCode.NoFixes } => "Fixes can't arrive, so an empty list says nothing.",

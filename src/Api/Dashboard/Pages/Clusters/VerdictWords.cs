@@ -10,9 +10,9 @@ internal static class VerdictWords
     public static string Of(VerdictCounts counts)
     {
         var all = counts.Fine + counts.NeedsWork + counts.Urgent + counts.Unknown;
-        var needWork = counts.NeedsWork is 1 ? "needs work" : "need work";
+        var needWork = counts.NeedsWork is 1 ? "needs attention" : "need attention";
         (int Number, string Words)[] others = [(counts.Urgent, "urgent"), (counts.NeedsWork, needWork), (counts.Unknown, "not checked")];
         var parts = others.Where(part => part.Number > 0).Select(part => $"{Show.Number(part.Number)} {part.Words}");
-        return string.Join(", ", parts.Prepend($"{Show.Number(counts.Fine)} of {Show.Count(all, "machine")} fine"));
+        return string.Join(", ", parts.Prepend($"{Show.Number(counts.Fine)} of {Show.Count(all, "machine")} up to date"));
     }
 }

@@ -29,7 +29,7 @@ internal static class OperationWords
         if (operation.Failure?.Code is "rolled-back")
         {
             var what = operation.Work.IsOfRelease() ? "release upgrade" : "update";
-            return $"The {what} of {operation.Called} failed and was undone";
+            return $"The {what} of {operation.Called} failed and was rolled back";
         }
 
         return $"{HeadingOf(operation)} {operation.Called}";
@@ -60,7 +60,7 @@ internal static class OperationWords
             { Failure.Code: "packages-failed" } => "Updated a part of",
             { Failure.Code: OperationMachine.SecurityLeftOpen } => "Security updates are left open on",
             { Failure.Code: ServiceRestarts.ServiceFailed } => "A service did not start again on",
-            { Failure.Code: "probe-failed" } => "Probes failed on",
+            { Failure.Code: "probe-failed" } => "Health checks failed on",
             { Status: "cancelled" } => "Cancelled:",
             _ => words.Failed,
         };

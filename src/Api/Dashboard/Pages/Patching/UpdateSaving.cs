@@ -26,7 +26,7 @@ public sealed record UpdateSaving(bool IsSaved, string Words)
     /// <param name="updates">What would be installed; null for packages.</param>
     public static UpdateSaving Of(string role, Reading<ProtectionView> protection, FreeUpdate[]? updates = null) => protection switch
     {
-        _ when role is "host" => new(false, "No snapshot is taken, and the host is not restarted. A rolling update can restart it."),
+        _ when role is "host" => new(false, "No snapshot is taken, and the node is not rebooted. A rolling update can reboot it."),
         _ when !IsForRole(role) => new(false, "No snapshot can be taken outside Proxmox VE."),
         { Problem: not null } => new(false, "Whether a snapshot is taken first is not known: its protection can't be read."),
         { Value: null } => new(false, "Reading its protection…"),
@@ -47,7 +47,7 @@ public sealed record UpdateSaving(bool IsSaved, string Words)
             ProtectionMethod.SnapshotOrBackup when own.NoSnapshot is null => new(true, $"A snapshot is taken first{condition}."),
             ProtectionMethod.Backup or ProtectionMethod.SnapshotOrBackup =>
                 new(true, $"A backup is made first{condition}, unless a recent one is verified."),
-            _ => new(false, "No snapshot is taken first, so a bad update can't be undone."),
+            _ => new(false, "No snapshot is taken first, so a bad update can't be rolled back."),
         };
     }
 }

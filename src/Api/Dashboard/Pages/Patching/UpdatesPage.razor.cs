@@ -97,7 +97,7 @@ public partial class UpdatesPage
 
             if (fleet.Tally?.Applications.NeedsWork is > 0 and var behind)
             {
-                sentences.Add($"Applications need work on {Show.Count(behind, "machine")}.");
+                sentences.Add($"Applications need attention on {Show.Count(behind, "machine")}.");
             }
 
             return sentences is [] ? null : string.Join(' ', sentences);

@@ -49,10 +49,10 @@ internal static class ProtectionWords
     private static string Rest(Protection one) => string.Concat(
         one.Rollback switch
         {
-            RollbackRule.Never => "Only a person rolls back. ",
+            RollbackRule.Never => "Only a user rolls back. ",
             RollbackRule.WithData => "Data volumes are rolled back too. ",
             _ => null,
         },
         one.NeverRestart is [_, ..] ? $"Never restarted: {string.Join(", ", one.NeverRestart)}. " : null,
-        one.Probes is [_, ..] ? $"Probes: {string.Join(", ", one.Probes)}." : null);
+        one.Probes is [_, ..] ? $"Health checks: {string.Join(", ", one.Probes)}." : null);
 }

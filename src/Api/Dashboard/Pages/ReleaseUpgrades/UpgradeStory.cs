@@ -74,7 +74,7 @@ public sealed record UpgradeStory(AgentRow Row)
         { Running.Work: WorkKind.ReleaseRehearsal } => ("Trying on a copy", Mood.Busy),
         { Running.Mode: PatchMode.DryRun } => ("Planning", Mood.Busy),
         { Running: not null } => ("Upgrading", Mood.Busy),
-        { Latest.Failure.Code: JobCode.RolledBack } => ("Undone", Mood.Bad),
+        { Latest.Failure.Code: JobCode.RolledBack } => ("Rolled back", Mood.Bad),
         { Latest.Failure.Code: JobCode.UpgradeBlocked } => ("Blocked", Mood.Bad),
         { Latest.Status: OperationStatus.Cancelled } => ("Cancelled", Mood.Neutral),
         { Latest: { Mode: PatchMode.Apply, Status: not OperationStatus.Succeeded } } => ("Upgrade failed", Mood.Bad),

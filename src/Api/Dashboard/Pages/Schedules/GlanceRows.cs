@@ -57,7 +57,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
             .ToArray();
         if (rolling.Length > MostOfAKind)
         {
-            yield return Busy(Show.Count(rolling.Length, "rolling update"), "One host of each cluster at a time", "/campaigns");
+            yield return Busy(Show.Count(rolling.Length, "rolling update"), "One node of each cluster at a time", "/campaigns");
             rolling = [];
         }
 

@@ -15,8 +15,8 @@ internal static class ScheduleWords
 {
     public static readonly (string Value, string Text)[] Actions =
     [
-        ("patch-guests", "Update containers and VMs"), ("campaign", "Update hosts, one by one"),
-        ("patch-machines", "Update other computers"), ("reboot", "Restart what needs it"), ("check", "Check for updates"),
+        ("patch-guests", "Update containers and VMs"), ("campaign", "Update nodes, one by one"),
+        ("patch-machines", "Update other computers"), ("reboot", "Reboot what needs it"), ("check", "Check for updates"),
     ];
 
     public static readonly (string Source, string Label)[] Sources =
@@ -125,7 +125,7 @@ internal static class ScheduleWords
 
         if (IsOn(OldCodeRestarts.Option))
         {
-            yield return "also for old code, where all comes back";
+            yield return "also for outdated libraries, where all comes back";
         }
 
         if (spec.ApprovalHours is { } hours)
@@ -187,7 +187,7 @@ internal static class ScheduleWords
 
     public static (string Word, Mood Mood) State(RunTargetView target, bool isComing) => (target.Status, target.Result) switch
     {
-        (_, TargetResult.Worse) => ("turned worse", Mood.Bad),
+        (_, TargetResult.Worse) => ("became unhealthy", Mood.Bad),
         (_, TargetResult.RolledBack) => ("rolled back", Mood.Bad),
         (_, TargetResult.Held) => ("updates held", Mood.Warning),
         (_, TargetResult.NothingToInstall) => ("had nothing", Mood.Neutral),
