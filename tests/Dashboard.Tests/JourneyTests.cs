@@ -125,11 +125,13 @@ public sealed class JourneyTests(Installation installation)
         await updates.GetByRole(AriaRole.Button, new() { Name = "Changelog of lab-web" }).ClickAsync();
         await Expect(changelog).ToContainTextAsync("No changelog of lab-web could be read");
         await installation.Lab.Inside(vmid, "sh", "-c", """
-            mkdir -p /srv/changes/l/lab-tls && echo 'Closes <b>a hole</b>' >/srv/changes/l/lab-tls/lab-tls_3.0.13
+            mkdir -p /srv/changes/l/lab-tls && printf 'lab-tls (%s) stable; urgency=high\n\n  * %s\n\n' \
+                3.0.13 'Closes <b>a hole</b>' 0.9 'First release' >/srv/changes/l/lab-tls/lab-tls_3.0.13
             echo 'Acquire::Changelogs::URI::Override::Origin::Debian "copy:/srv/changes/@CHANGEPATH@";' >/etc/apt/apt.conf.d/changes
             """);
         await updates.GetByRole(AriaRole.Button, new() { Name = "Changelog of lab-tls" }).ClickAsync();
         await Expect(changelog).ToContainTextAsync("Closes <b>a hole</b>");
+        await Expect(changelog).Not.ToContainTextAsync("First release");
 
         await tab.Visit("/");
         await tab.Page.GetByRole(AriaRole.Link, new() { Name = "cache-server" }).First.ClickAsync();

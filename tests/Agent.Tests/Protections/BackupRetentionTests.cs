@@ -260,6 +260,21 @@ public sealed class BackupRetentionTests : IDisposable
         Assert.NotNull((await host.Save(Backup with { Storage = null })).Backup);
     }
 
+    [Theory]
+    [InlineData(6, 1)]
+    [InlineData(9, 2)]
+    public async Task A_nightly_run_uses_the_backup_of_the_last_week(int daysOld, int backups)
+    {
+        var now = host.Clock.GetUtcNow();
+        var weekly = new ProtectionOrder(Backup, "admin");
+        host.Files.Write("now", $"{now.AddDays(-daysOld).ToUnixTimeSeconds()}");
+        await host.Save(weekly, 1);
+        host.Files.Write("now", $"{now.ToUnixTimeSeconds()}");
+
+        Assert.NotNull((await host.Save(weekly with { IsNightly = true }, 2)).Backup);
+        Assert.Equal(backups, Times().Count());
+    }
+
     [Fact]
     public async Task A_run_makes_one_backup_of_a_guest()
     {

@@ -86,6 +86,18 @@ public sealed class PointRemovalTests : IDisposable
         Assert.Equal(isRemoved ? null : true, failure?.Message.Contains("is yours", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_nightly_update_leaves_the_weekly_snapshot_until_its_date()
+    {
+        host.Container(Disk + Section(0) + Section(1));
+        var order = new ProtectionOrder(new() { KeepDays = 3 }, "admin") { IsNightly = true };
+
+        await new GuestSaving(host.Guest, Updates[1], order, steps, host.Room).Prune(changed: true);
+        await new GuestWatch(host.Guest, Updates[1], order).Settle(keep: false, prune: true);
+
+        Assert.Equal(Updates[..2].Select(RestorePoint.NameFor), (await host.Guest.Read()).Ours().Select(one => one.Name));
+    }
+
     [Theory]
     [InlineData(true, 3, new[] { 1, 3 })]
     [InlineData(false, 3, new[] { 1, 3 })]

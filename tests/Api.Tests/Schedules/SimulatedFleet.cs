@@ -85,7 +85,7 @@ internal sealed class SimulatedFleet : PlayedFleet, IAsyncDisposable
         {
             var peer = await HostPeer.Register(Admin, cluster, $"pve{number + 1}");
             var played = new PlayedHost(this, new(cluster, peer.Node), hosts, [.. guests.Where((_, at) => at % hosts == number)]);
-            var host = new SimulatedHost(this, peer, played);
+            var host = new SimulatedHost(() => Url, peer, played);
             lock (Hosts)
             {
                 Hosts.Add(host);

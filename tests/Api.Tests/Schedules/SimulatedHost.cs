@@ -7,7 +7,7 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.Schedules;
 
 /// <summary>The agent of a played host: it connects to a real server, and reports a job whenever it is sent.</summary>
-internal sealed class SimulatedHost(SimulatedFleet fleet, HostPeer peer, PlayedHost host) : IAsyncDisposable
+internal sealed class SimulatedHost(Func<Uri> server, HostPeer peer, PlayedHost host) : IAsyncDisposable
 {
     private HubConnection? connection;
     private bool isAway;
@@ -15,7 +15,7 @@ internal sealed class SimulatedHost(SimulatedFleet fleet, HostPeer peer, PlayedH
 
     public PlayedHost Played => host;
 
-    public Task Connect() => isAway ? Task.CompletedTask : fleet.Until(TryToConnect, failure => failure is null, $"{peer.Node} to connect");
+    public Task Connect() => isAway ? Task.CompletedTask : Waiting.Until(TryToConnect, failure => failure is null, $"{peer.Node} to connect");
 
     /// <summary>Ends its connection, and makes none until <see cref="Return"/>.</summary>
     public ValueTask Leave()
@@ -30,6 +30,8 @@ internal sealed class SimulatedHost(SimulatedFleet fleet, HostPeer peer, PlayedH
         return Connect();
     }
 
+    public Task Report() => Report(connection!);
+
     public void RollBack() => host.RollBack();
 
     public ValueTask DisposeAsync() => connection?.DisposeAsync() ?? ValueTask.CompletedTask;
@@ -37,12 +39,12 @@ internal sealed class SimulatedHost(SimulatedFleet fleet, HostPeer peer, PlayedH
     private async Task<Exception?> TryToConnect() => await Record.ExceptionAsync(async () =>
     {
         await DisposeAsync();
-        var tokens = (await new Caller(fleet.Url).Refresh(Registration.ClientId, refreshToken)).Is(200);
+        var tokens = (await new Caller(server()).Refresh(Registration.ClientId, refreshToken)).Is(200);
         refreshToken = tokens.Text("refresh_token");
-        var line = connection = HostPeer.Build(fleet.Url, tokens.Text("access_token"));
-        line.On<Job>(AgentHub.RunJob, job => Answer(line, job).Ignore());
+        var line = connection = HostPeer.Build(server(), tokens.Text("access_token"));
+        line.On<Job>(AgentHub.RunJob, job => { _ = Answer(line, job); });
         line.On<CancelJob>(AgentHub.CancelJob, ask => host.Cancel(ask.Id));
-        line.On<Discover>(AgentHub.Discover, _ => Report(line).Ignore());
+        line.On<Discover>(AgentHub.Discover, request => { _ = Report(line); });
         await line.StartAsync();
         await Report(line);
     });

@@ -1,0 +1,27 @@
+using NannyOrleans.Api.Tests.Support;
+
+namespace NannyOrleans.Api.Tests.Schedules;
+
+public sealed class UpdatePolicyTests
+{
+    [Fact]
+    public async Task The_API_nannyctl_and_the_settings_file_set_the_same_policy()
+    {
+        using var files = new DataDirectory();
+        await using var fleet = await SimulatedFleet.Start(setsClock: false);
+        await fleet.AddCluster(1, PlayedFleet.Guest("web"), PlayedFleet.Guest("lab"));
+        var file = files.PathOf("nanny.yaml");
+
+        Assert.Contains("report-only", (await fleet.Admin.Patch("/api/agents/web", """{"update_policy":"never"}""")).Is(400).Body);
+        await fleet.Ctl("edit", "lab", "--policy", "ignored");
+        await File.WriteAllTextAsync(file, await fleet.Ctl("export"));
+        (await fleet.Admin.Patch("/api/agents/lab", """{"update_policy":"automatic"}""")).Is(200);
+        Assert.Equal("automatic", (await fleet.Admin.Get("/api/agents/lab")).Text("update_policy"));
+        var applied = await fleet.Ctl("apply", "-f", file, "--yes");
+
+        Assert.True((await fleet.Admin.Get("/api/agents/lab")).Text("update_policy") is "ignored", applied);
+        Assert.Contains("lab is ignored", await fleet.Ctl("install", "lab", "--yes"));
+        Assert.Equal(1, (await fleet.Admin.Get("/api/summary")).Json.GetProperty("tally").GetProperty("ignored").GetInt32());
+        Assert.Contains("lab", (await fleet.Admin.Get("/api/compliance")).Is(200).Body);
+    }
+}

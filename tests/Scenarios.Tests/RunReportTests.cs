@@ -1,0 +1,79 @@
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+/// <summary>What a notification target gets about the runs of a night.</summary>
+public sealed class RunReportTests : IAsyncLifetime
+{
+    private InProcessFleet fleet = null!;
+
+    private Message[] Messages => [.. fleet.Inbox.Received.Select(received => received.Message)];
+
+    public async ValueTask InitializeAsync()
+    {
+        fleet = await InProcessFleet.Start();
+        await fleet.AddCluster(1, Guest("web", "first"), Guest("db", "second"), Guest("dns", "second"));
+        await fleet.Grains.Alerting().PutTarget("mail", new() { Kind = "mail" });
+        await fleet.Grains.Alerting().PutRule("problems", new() { Kinds = ["patch-failed", "schedule-missed", "approval"], WaitSeconds = 0 });
+        fleet.Publish("openssl");
+        fleet.Watches = true;
+    }
+
+    public ValueTask DisposeAsync() => fleet.DisposeAsync();
+
+    [Fact]
+    public async Task Two_runs_of_a_night_with_a_failure_each_send_one_report_also_across_a_crash()
+    {
+        fleet.AtWork = work => Task.FromResult(work.Name is "dns");
+        var first = await fleet.Add(fleet.Nightly("first") with { Filter = "tags=='first'" });
+        var second = await fleet.Add(fleet.Nightly("second") with { Filter = "tags=='second'", When = "daily 02:00" });
+
+        await Play(first);
+        await fleet.OpenAlerts("patch-failed");
+        await fleet.Restart();
+        await fleet.Pass(TimeSpan.FromSeconds(30));
+        Assert.Empty(Messages);
+        await Play(second);
+
+        var report = Assert.Single(await AwaitMessages(1));
+        Assert.Equal("Wednesday's updates failed on web, db", report.Title);
+        Assert.Equal(["Failed web", "Failed db", "Updated dns"], report.Report!.Lines.Select(line => $"{line.Topic} {line.Machines}"));
+        Assert.Equal(2, report.Alerts.Count);
+    }
+
+    [Fact]
+    public async Task A_node_window_that_was_not_approved_is_offered_again_a_week_later()
+    {
+        var hosts = await fleet.Add(fleet.Nightly("hosts") with
+        {
+            Action = ScheduleAction.Campaign,
+            Campaign = new CampaignOrder(PatchMode.Apply, "admin"),
+            When = "first Saturday at 03:00",
+            ApprovalLead = TimeSpan.FromHours(18),
+        });
+        var window = fleet.NextWindow(hosts);
+        await fleet.SetClockTo(window.AddHours(-18));
+        Assert.Matches("^Approval needed: .*reboot pve1 on Saturday 6 Feb at 03:00", Assert.Single(await AwaitMessages(1)).Title);
+
+        await fleet.SetClockTo(window + hosts.Length);
+        Assert.Equal("not-approved", (await fleet.Run(hosts, window)).Reason?.Code);
+        await fleet.SetClockTo(window.AddDays(7).AddHours(-18));
+
+        await fleet.Run(hosts, window.AddDays(7), RunStatus.AwaitingApproval);
+        Assert.Empty(fleet.Done);
+    }
+
+    private async Task Play(Schedule schedule)
+    {
+        var window = fleet.NextWindow(schedule);
+        await fleet.SetClockTo(window.AddSeconds(-1));
+        await fleet.Run(schedule, window);
+    }
+
+    private Task<Message[]> AwaitMessages(int count) =>
+        fleet.Until(() => Task.FromResult(Messages), all => all.Length >= count, $"{count} messages");
+}
