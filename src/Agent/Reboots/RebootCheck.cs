@@ -53,7 +53,7 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
         }
         else if (before.FindSilence() is { } silence)
         {
-            var warning = $"its services were not checked, since it could not be checked before the restart: {silence}";
+            var warning = $"its services were not checked, because it did not answer before the reboot: {silence}";
             entry.Finish(JobOutcome.Succeeded, end.Detail, end.ExitCode, warning: warning);
         }
         else

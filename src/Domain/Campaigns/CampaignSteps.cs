@@ -100,6 +100,9 @@ internal static partial class CampaignSteps
     /// <summary>Whether anything of a step is still under way, for all that is known.</summary>
     public static bool IsBusy(NodeProgress node) => node.Work.Any(work => work.End is null);
 
+    /// <summary>True when a node's reboot is known not to have begun.</summary>
+    public static bool HasStayedUp(NodeProgress node) => node.Work.All(work => work.End is { NeverRan: true } or { StayedUp: true });
+
     /// <summary>
     /// Moves that ended without the guest having moved. Only once nothing of the step is under way any more, and where nothing else failed:
     /// then the step goes on, and the other guests are not disturbed by one that stays.
@@ -143,7 +146,7 @@ internal static partial class CampaignSteps
     {
         if (node.Guests is null && campaign.CephFlags.Count is 0)
         {
-            return campaign.Go(node, NodeStep.Skipped, node.Note!, now);
+            return GuestProbes.CheckWithoutReboot(campaign, node, now) ?? campaign.Go(node, NodeStep.Skipped, node.Note!, now);
         }
 
         var text = node.Guests is [_, ..] ? $"{node.Note} Its guests migrate back." : node.Note!;
@@ -420,7 +423,7 @@ internal static partial class CampaignSteps
         var isChanged = node.Maintenance || campaign.CephFlags.Count > 0 || node.Guests is { Count: > 0 };
         var isUp = node.Step is NodeStep.Ready or NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.LastLook
             || (node.Step is NodeStep.CephRestart && !IsBusy(node))
-            || (node.Step is NodeStep.Reboot && node.Work.All(work => work.End is { NeverRan: true } or { StayedUp: true }));
+            || (node.Step is NodeStep.Reboot && HasStayedUp(node));
         return isChanged && isUp
             ? campaign.With(CampaignMachine.Enter(campaign, node with { Halts = true, Note = reason }, NodeStep.Back, now))
                 .Tell(node.Node, $"Failed: {reason} What was changed is put back.", now, gates)
@@ -429,8 +432,11 @@ internal static partial class CampaignSteps
 
     /// <summary>Stops the campaign where it is, until a person resumes or aborts it.</summary>
     public static CampaignState Halt(
-        CampaignState campaign, NodeProgress node, string reason, DateTimeOffset now, IReadOnlyList<GateResult>? gates = null) =>
-        (campaign with { Status = CampaignStatus.Halted, Reason = $"{node.Node}: {reason}" }).Tell(node.Node, $"Halted: {reason}", now, gates);
+        CampaignState campaign, NodeProgress node, string reason, DateTimeOffset now, IReadOnlyList<GateResult>? gates = null)
+    {
+        var halted = campaign with { Status = CampaignStatus.Halted, Reason = $"{node.Node}: {reason}" };
+        return HarmHalts.RecordFailedBoot(halted, node, reason).Tell(node.Node, $"Halted: {reason}", now, gates);
+    }
 
     /// <summary>The campaign with a node at the beginning of a step.</summary>
     public static CampaignState Go(this CampaignState campaign, NodeProgress node, NodeStep step, string text, DateTimeOffset now) =>

@@ -50,7 +50,7 @@ internal static class Draining
             return SwitchOn(campaign, node, now, next);
         }
 
-        CampaignWork[] stops = [.. pinned.Select(move => new CampaignWork(next(), NodeWork.StopGuest, node.Node) { Vmid = move.Vmid })];
+        var stops = PickHaStops(node, pinned, next);
         var asked = Ask(campaign, node, NodeStep.MaintenanceOn, stops, $"HA is asked to stop {Named(pinned)}, which cannot migrate.", now);
         return asked.With(asked.Current! with { Deadline = now + CampaignMachine.Limit(campaign.Order!, NodeStep.Drain) });
     }
@@ -65,9 +65,15 @@ internal static class Draining
                 : AfterDeadline(campaign, node, $"HA has not put {node.Node} into maintenance mode.", now);
         }
 
-        return Remaining(node, seen, now, move => move.ThroughHa) is { } reason
-            ? AfterDeadline(campaign, node, reason, now)
-            : SwitchOn(campaign, node, now, next);
+        if (Remaining(node, seen, now, WasAsked) is { } reason)
+        {
+            return AfterDeadline(campaign, node, reason, now);
+        }
+
+        var stops = PickHaStops(node, node.Guests!.Where(move => move.ThroughHa && !WasAsked(move)), next);
+        return stops is [] ? SwitchOn(campaign, node, now, next) : campaign.With(node with { Work = [.. node.Work, .. stops] });
+
+        bool WasAsked(GuestMove move) => node.Work.Any(work => work.Vmid == move.Vmid);
     }
 
     /// <summary>Looks whether all guests have left, and deals with those that did not go where they were to.</summary>
@@ -94,6 +100,12 @@ internal static class Draining
                 : Leaving(node, seen, now, next) is { Length: > 0 } work ? campaign.With(node with { Work = [.. node.Work, .. work] })
                 : AfterDeadline(campaign, node, reason, now);
         });
+    }
+
+    private static CampaignWork[] PickHaStops(NodeProgress node, IEnumerable<GuestMove> pinned, Func<JobId> next)
+    {
+        var stops = pinned.Select(move => new CampaignWork(next(), NodeWork.StopGuest, node.Node) { Vmid = move.Vmid });
+        return GuestWaves.PickFirstToLeave(node, [.. stops]);
     }
 
     private static CampaignState SwitchOn(CampaignState campaign, NodeProgress node, DateTimeOffset now, Func<JobId> next) =>

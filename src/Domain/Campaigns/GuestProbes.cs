@@ -71,7 +71,8 @@ public static class GuestProbes
         }
 
         var worse = probes.Where(probe => probe.IsWorse).ToArray();
-        return worse is [] ? campaign : WithWorse(campaign, worse, now);
+        campaign = worse is [] ? campaign : WithWorse(campaign, worse, now);
+        return HaltForUnknown(campaign, probes);
     }
 
     /// <summary>True while a node must not be emptied, and the next one must not begin.</summary>
@@ -153,6 +154,23 @@ public static class GuestProbes
         var probed = Array.FindAll(guests, guest => guest.Unprobed is null);
         var stage = probed is [] ? ProbingStage.Idle : ProbingStage.After;
         return TellUnprobed(campaign, guests, now) with { Probing = probing with { Stage = stage, Since = now, Guests = probed } };
+    }
+
+    /// <summary>Checks the guests of an updated node whose reboot is postponed. Null when the campaign may go on.</summary>
+    internal static CampaignState? CheckWithoutReboot(CampaignState campaign, NodeProgress node, DateTimeOffset now)
+    {
+        if (node.PatchedAt is null)
+        {
+            return null;
+        }
+
+        if (campaign.Probing?.HaltsFor is not null)
+        {
+            return Halt(campaign, node, now);
+        }
+
+        var checking = AtTheirEnd(campaign, node, now);
+        return AreAwaited(checking) ? checking : null;
     }
 
     /// <summary>Has the guests of a canary checked once more at the end of its watch; null when that is not due.</summary>
@@ -237,10 +255,33 @@ public static class GuestProbes
             reason = $"{text} Group {stopped.Name} has reached its stop_after_failures. Fix its members, and then resume.";
         }
 
+        return HaltBeforeNextNode(campaign with { Probing = probing with { FailedGroups = failed } }, node, reason);
+    }
+
+    // These guests could be checked before the update. One that its owner has stopped, locked or removed since ends with another code.
+    private static CampaignState HaltForUnknown(CampaignState campaign, IEnumerable<GuestProbe> probes)
+    {
+        var node = campaign.Nodes.First(one => one.Node == campaign.Probing!.Node);
+        var unknown = probes.Where(probe => !HasEnded(probe) || probe.Task?.Failure?.Code is JobCode.StateUnknown or JobCode.Timeout)
+            .Select(probe => probe.Guest).ToArray();
+        if (unknown is [] || campaign.Harm is not null || !HarmHalts.Halts(campaign, node))
+        {
+            return campaign;
+        }
+
+        var text = $"The health checks of {Named(unknown)} gave no result after the update.";
+        return HaltBeforeNextNode(HarmHalts.Record(campaign, node, text), node, $"{text} Check the services yourself, then resume.");
+    }
+
+    private static CampaignState HaltBeforeNextNode(CampaignState campaign, NodeProgress node, string? reason)
+    {
+        var canSpread = node.Step is NodeStep.Settle or NodeStep.Ready or NodeStep.Approval
+            && campaign.Nodes.Any(one => one.Step is NodeStep.Pending);
+
         // A halt for the node's own checks may have come first.
-        var canSpread = node.Step is NodeStep.Settle or NodeStep.Ready && campaign.Nodes.Any(one => one.Step is NodeStep.Pending);
-        var haltsFor = canSpread && campaign.Status is not CampaignStatus.Halted ? reason : null;
-        return campaign with { Probing = probing with { FailedGroups = failed, HaltsFor = probing.HaltsFor ?? haltsFor } };
+        return canSpread && campaign is { Status: not CampaignStatus.Halted, Probing.HaltsFor: null }
+            ? campaign with { Probing = campaign.Probing with { HaltsFor = reason } }
+            : campaign;
     }
 
     private static string Named(IEnumerable<ProbedGuest> guests) => guests.Select(guest => $"{guest.Vmid} {guest.Name}").ToArray().Listed();

@@ -22,12 +22,17 @@ public static class HarmHalts
     /// <summary>The refusal of a schedule's campaign.</summary>
     public const string Unresolved = "unresolved-harm";
 
+    private static readonly string[] DiskDirectories = ["/dev/mapper/", "/dev/disk/", "/dev/zvol/"];
+
+    private static readonly string[] ProxmoxServices =
+        ["corosync", "pve-cluster", "pvedaemon", "pveproxy", "pvestatd", "pvescheduler", "pve-firewall", "pve-ha-crm", "pve-ha-lrm"];
+
     /// <summary>True when failed checks are explained by a service that waits for its passphrase, as it would after any reboot.</summary>
     public static bool NeedsPassphrase(IReadOnlyList<ProbeResult>? failed)
     {
         var checks = failed.ToChecks();
         return checks.Any(result => result.Failure?.Type is FailureType.NeedsPassword)
-            && !checks.Any(result => result.Id is { IsOfNode: true, Type: not (CheckType.Storage or CheckType.GuestDevice) });
+            && checks.All(result => CanDependOnPassphrase(result.Id));
     }
 
     /// <summary>Refuses a schedule's campaign that would bring a harmful update to a further node; null when it may start.</summary>
@@ -71,6 +76,19 @@ public static class HarmHalts
     {
         var updated = campaign.Nodes.Where(one => one.PatchedAt is not null || one.Step is NodeStep.Done || one.Node == node.Node);
         return campaign with { Harm = new(node.Node, text, [.. updated.Select(one => one.Node)], node.Agent) };
+    }
+
+    /// <summary>Records a halt as harm if the node has not come back from its reboot, or not with its new kernel.</summary>
+    internal static CampaignState RecordFailedBoot(CampaignState campaign, NodeProgress node, string reason)
+    {
+        if (campaign is not { Harm: null, Probing: not null, Order.ByHand: false })
+        {
+            return campaign;
+        }
+
+        var isAway = node.Step is NodeStep.Reboot && !HasStayedUp(node);
+        var isNotRestored = node is { Rebooted: true, Step: NodeStep.Back or NodeStep.Ready };
+        return isAway || isNotRestored ? Record(campaign, node, reason) : campaign;
     }
 
     /// <summary>Has the campaign halt when an updated node's turn is over, if another node would follow.</summary>
@@ -188,6 +206,13 @@ public static class HarmHalts
         node = node with { HasFailedChecks = true, Note = text };
         return Halt(Record(campaign.With(node), node, text), node, $"{text} {Advise(node)}", now);
     }
+
+    private static bool CanDependOnPassphrase(CheckId check) => check.Type switch
+    {
+        CheckType.Storage => true,
+        CheckType.GuestDevice => DiskDirectories.Any(directory => check.Name.StartsWith(directory, StringComparison.Ordinal)),
+        _ => !check.IsOfNode && !ProxmoxServices.Contains(check.Service),
+    };
 
     private static bool IsGuarded(CampaignOrder order) =>
         order is { Mode: PatchMode.Apply, Scheduled: not null, OnFailure: FailurePolicy.Stop };

@@ -109,7 +109,7 @@ public sealed class CephStepsTests
         var campaign = RestartAll(stayOld: ["osd.3"]);
 
         Assert.Single(asked, work => work.Daemon is "osd.3");
-        Assert.Equal("Only Ceph was restarted, and pve1 still needs a reboot: Ceph runs old code.", campaign.Nodes[0].Note);
+        Assert.Equal("Only Ceph was restarted, and pve1 still needs a reboot: Ceph uses outdated libraries.", campaign.Nodes[0].Note);
     }
 
     [Theory]

@@ -19,7 +19,7 @@ public sealed class DrainWordsTests
         var pinned = Seen.Guest(102) with { Pinned = "mp0 is a bind mount" };
         var campaign = Looked(Ready(), With(server, Web, pinned), minutes: 0);
         Assert.Equal(
-            "Moving 1 guest away from pve1. Shutting down 1 guest on pve1. 100 guest-100 stays on pve1 and goes down with it.",
+            "Migrating 1 guest away from pve1. Shutting down 1 guest on pve1. 100 guest-100 stays on pve1 and goes down with it.",
             campaign.News[^1].Text);
 
         campaign = Looked(Ended(campaign, new(true, null)), With(server, pinned with { Status = GuestStatus.Stopped }), minutes: 1);
@@ -36,7 +36,7 @@ public sealed class DrainWordsTests
         var campaign = Looked(Ready(), With(Web), minutes: 0);
         var after = With().With("pve2", node => node with { Guests = [Web with { Status = status }] });
         campaign = Looked(Ended(campaign, new(false, "no PID")), after, minutes: 1);
-        Assert.StartsWith("Moving 101 guest-101 to pve2 failed: no PID. If it is still on pve1, ", campaign.News[^1].Text);
+        Assert.StartsWith("Migrating 101 guest-101 to pve2 failed: no PID. If it is still on pve1, ", campaign.News[^1].Text);
 
         campaign = Looked(campaign, after, minutes: 2);
         Assert.Equal(NodeStep.LastLook, campaign.Current!.Step);

@@ -60,7 +60,40 @@ public sealed class GuestProbesTests
         Assert.Equal([101, 103], campaign.Probing!.Guests.Select(guest => guest.Vmid.Value));
         Assert.Contains("It is not known whether all works in 102 guest-102. Too old.", campaign.News.Select(news => news.Text));
         Assert.Equal(NodeStep.Settle, Looked(Taken(campaign, Pending, 5), 5).Nodes[0].Step);
-        Assert.Equal(NodeStep.Done, Looked(Taken(campaign, Pending, 12), 12).Nodes[0].Step);
+    }
+
+    [Theory]
+    [InlineData(null, CampaignStatus.Halted)]
+    [InlineData(JobCode.StateUnknown, CampaignStatus.Halted)]
+    [InlineData(JobCode.ContainerNotRunning, CampaignStatus.Running)] // its owner has stopped it
+    public void A_guest_that_passed_before_and_has_no_result_now_halts(string? code, CampaignStatus status)
+    {
+        var task = code is null ? Pending : Worse with { Failure = new(code, "No result.") };
+
+        var campaign = Looked(Taken(Looked(Coming(), 0), task, 12), 12);
+
+        Assert.Equal((status, status is CampaignStatus.Halted), (campaign.Status, campaign.Harm is not null));
+    }
+
+    [Fact]
+    public void The_guests_are_checked_although_the_window_has_no_time_for_the_reboot()
+    {
+        var campaign = Taken(Looked(Ready(), 0), Well, 0);
+        campaign = campaign with
+        {
+            Order = campaign.Order! with
+            {
+                Scheduled = [new(Some.Pve1, Some.Noon, IsFirst: true), new(Some.Pve2, Some.Noon, IsFirst: false)],
+                WindowEnd = Some.Noon.AddMinutes(5),
+            },
+            Nodes = [campaign.Nodes[0] with { PatchedAt = Some.Noon.AddMinutes(1) }, campaign.Nodes[1]],
+        };
+
+        campaign = Looked(campaign, 2);
+
+        Assert.Equal(ProbingStage.After, campaign.Probing!.Stage);
+        Assert.Equal(CampaignStatus.Halted, Looked(Taken(campaign, Worse, 3), 3).Status);
+        Assert.Equal(NodeStep.Skipped, Looked(Taken(campaign, Well, 3), 3).Nodes[0].Step);
     }
 
     [Theory]

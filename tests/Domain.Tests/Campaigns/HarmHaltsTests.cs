@@ -54,13 +54,41 @@ public sealed class HarmHaltsTests
         Assert.NotEqual(waitsAt, update.Node.Step);
     }
 
-    [Fact]
-    public void A_passphrase_does_not_explain_a_lost_network_port()
+    [Theory]
+    [InlineData("storage vault", true)]
+    [InlineData("device /dev/mapper/vault", true)]
+    [InlineData("unit smbd.service", true)]
+    [InlineData("network port eno1 of bond0", false)]
+    [InlineData("device /dev/dri/renderD128", false)]
+    [InlineData("device PCI 0000:01:00.0", false)]
+    [InlineData("unit pvestatd.service", false)]
+    public void A_passphrase_only_explains_what_can_depend_on_it(string check, bool isExplained)
     {
         ProbeResult waiting = new("unit tls.service", "it waits for a password or passphrase");
 
-        Assert.True(HarmHalts.NeedsPassphrase([waiting, new("storage vault", "it is not active")]));
-        Assert.False(HarmHalts.NeedsPassphrase([waiting, new("network port eno1 of bond0", "gone")]));
+        Assert.Equal(isExplained, HarmHalts.NeedsPassphrase([waiting, new(check, "gone")]));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_kernel_that_does_not_boot_is_harm(bool returnsWithOldKernel)
+    {
+        var update = new NodeUpdate(NodeStep.Ready);
+        update.Change(node => node with { KernelRunning = "6.17.2-1-pve", KernelNewest = "6.17.4-2-pve" });
+        update.Look();
+        if (returnsWithOldKernel)
+        {
+            update.Change(node => node with { BootId = "second" });
+            update.End();
+        }
+        else
+        {
+            update.Now = update.Now.AddHours(3);
+            update.Look();
+        }
+
+        Assert.Equal((CampaignStatus.Halted, Some.Pve1), (update.Campaign.Status, update.Campaign.Harm?.Node));
     }
 
     [Fact]

@@ -62,6 +62,21 @@ public sealed class OwnRebootsTests
     }
 
     [Fact]
+    public void HA_guests_that_cannot_migrate_are_stopped_in_the_shutdown_order()
+    {
+        var pinned = Guests.Select(guest => (guest with { HaManaged = true }).Barred(("pve2", "a device"), ("pve3", "a device")));
+        var update = Drain(ShutDown with { HaPinned = HaPinned.Stop }, [.. pinned]);
+        foreach (var vmid in new[] { 102, 101, 100 })
+        {
+            Assert.Equal($"StopGuest {vmid}", update.Asked);
+            SetStatus(update, vmid, GuestStatus.Stopped);
+            update.End();
+        }
+
+        Assert.Equal("MaintenanceOn", update.Asked);
+    }
+
+    [Fact]
     public void A_migration_that_a_lock_refuses_is_retried_after_a_pause_and_never_becomes_a_shutdown()
     {
         var update = Drain(new(PatchMode.Apply, "admin"), [Guests[2]]);

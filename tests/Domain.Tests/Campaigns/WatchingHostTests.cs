@@ -17,7 +17,7 @@ public sealed class WatchingHostTests
         Assert.Equal([Pve2], plan.WatchOnly);
 
         var started = CampaignMachine.Start(new(), JobId.Parse("01JDMT2Q4N0000000000000000"), plan, Some.Noon).Value!;
-        Assert.EndsWith("of 2 hosts. Left out, since set to watch only: pve2.", Assert.Single(started.News).Text, StringComparison.Ordinal);
+        Assert.EndsWith("of 2 nodes. Left out, since set to watch only: pve2.", Assert.Single(started.News).Text, StringComparison.Ordinal);
         Assert.Equal(3, Plan(Order with { Mode = PatchMode.DryRun }, Seen.Guest(100), "pve2").Nodes.Count);
     }
 
