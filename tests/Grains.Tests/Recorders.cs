@@ -159,8 +159,12 @@ internal sealed class RecordingAudit : IAuditLog
         return Task.CompletedTask;
     }
 
-    public Task<IReadOnlyList<AuditRecord>> Find(AuditQuery query) =>
-        Task.FromResult<IReadOnlyList<AuditRecord>>([.. entries.Reverse().Take(query.Take).Select((entry, index) => new AuditRecord(entries.Count - index, entry, string.Empty, string.Empty))]);
+    public Task<IReadOnlyList<AuditRecord>> Find(AuditQuery query)
+    {
+        var records = entries.Select((entry, index) => new AuditRecord(index + 1, entry, string.Empty, string.Empty))
+            .Where(record => query.Before is null || record.Sequence < query.Before);
+        return Task.FromResult<IReadOnlyList<AuditRecord>>([.. records.Reverse().Take(query.Take)]);
+    }
 
     public Task<AuditSpan> SpanOf(DateTimeOffset? from, DateTimeOffset? to) => Task.FromResult(new AuditSpan(1, entries.Count));
 }

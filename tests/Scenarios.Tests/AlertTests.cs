@@ -36,8 +36,9 @@ public sealed class AlertTests
         await fleet.OpenAlerts("target-failing");
         fleet.Inbox.IsBroken = false;
         await fleet.SetClockTo(fleet.Now.AddDays(3));
-        var digest = await Message(fleet, "Digest: 1 of 51 updated");
-        Assert.Matches(@"50 failed: full\d+ has no space left.*\nSecurity updates older than 3 days: 50, on ", digest.Text());
+        var digest = await Message(fleet, "Digest: Some things need your attention");
+        Assert.Matches(@"Updated: well\..*\nSecurity updates older than 3 days: 50, on ", digest.Text());
+        Assert.Matches(@"Updates failed: .*full\d+ has no space left.* 45 more", digest.Text());
         Assert.Contains("does not know the time zone 'Europe/Atlantis'", digest.Text());
         Assert.Equal(50, (await Message(fleet, "Updates failed")).Alerts.Count);
         await fleet.OpenAlerts("server-backup");

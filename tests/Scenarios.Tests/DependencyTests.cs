@@ -73,7 +73,7 @@ public sealed class DependencyTests
         Assert.Equal("1 updated; health checks failed afterwards on app", RunSummary.Of(run).Text);
         var alert = Assert.Single(await fleet.OpenAlerts(AlertKind.PatchFailed));
         Assert.Equal(JobCode.WorseAfterRun, alert.Code);
-        Assert.EndsWith("app: db was changed. Guests that depend on it: proxy.", alert.Text, StringComparison.Ordinal);
+        Assert.EndsWith("app is down. db was changed. Guests that depend on it: proxy.", alert.Text, StringComparison.Ordinal);
         Assert.Empty(await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All());
 
         isFixed = true;

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -63,6 +64,24 @@ public sealed class ImageDigestTests : IAsyncLifetime
         await fleet.ConnectHosts();
         var refused = await Start(guests[1], install.HeldTo(plan.Id, plan, plan.Target).Value!);
         Assert.EndsWith("Upgrade it first.", refused.Refusal?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_schedule_waits_for_the_minimum_age_and_then_installs_the_digest_that_has_aged()
+    {
+        var guests = await AddGuests(hosts: 1, guests: 1, images: 1);
+        await fleet.Grains.GetGrain<IGroupsGrain>(0).SetGuestSettings("default", new() { MinimumAgeDays = 1 });
+        var aged = registry.Push("image0", "two");
+        await CheckAll(guests, "newer");
+        var install = new PatchOrder(PatchMode.Apply, [], "admin") { Source = ComposeImages.Name };
+        var schedule = await fleet.Add(fleet.Nightly() with { When = "Sunday 03:00", Patch = install });
+        Assert.Equal(["shop0 too-new"], (await fleet.RunNow(schedule)).Ends());
+
+        await fleet.SetClockTo(fleet.Now.AddDays(1));
+        registry.Push("image0", "three");
+        await fleet.RunNow(schedule);
+
+        Assert.Equal([$"compose:shop/0={aged.Index}"], Assert.Single(installations).Versions);
     }
 
     [Fact]

@@ -94,7 +94,7 @@ public sealed class RestartedGuestTests : IAsyncLifetime
     private async Task AssertOnlyWebIsWorse()
     {
         var alert = Assert.Single(await fleet.OpenAlerts("patch-failed"));
-        Assert.Matches("web: .*apache2.service: it waits for a password or passphrase", alert.Text);
+        Assert.Matches(@"web is down\. .*apache2.service: it waits for a password or passphrase", alert.Text);
         Assert.Equal(["before", "before", "restart", "after", "after"], trace);
         Assert.True(FollowUpProbes.WatchOf(await fleet.Machine("web"))!.IsOfRestart);
         Assert.Null(FollowUpProbes.WatchOf(await fleet.Machine("db")));

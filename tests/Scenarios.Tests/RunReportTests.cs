@@ -1,7 +1,10 @@
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Scenarios.Tests;
@@ -30,7 +33,7 @@ public sealed class RunReportTests : IAsyncLifetime
     {
         fleet.AtWork = work => Task.FromResult(work.Name is "dns");
         var first = await fleet.Add(fleet.Nightly("first") with { Filter = "tags=='first'" });
-        var second = await fleet.Add(fleet.Nightly("second") with { Filter = "tags=='second'", When = "daily 02:00" });
+        var second = await fleet.Add(fleet.Nightly("second") with { Filter = "tags=='second'", When = "daily 04:00" });
 
         await Play(first);
         await fleet.OpenAlerts("patch-failed");
@@ -65,6 +68,25 @@ public sealed class RunReportTests : IAsyncLifetime
 
         await fleet.Run(hosts, window.AddDays(7), RunStatus.AwaitingApproval);
         Assert.Empty(fleet.Done);
+    }
+
+    [Fact]
+    public async Task Only_the_frozen_cluster_is_offered_again_and_its_node_is_scheduled_for_that_window()
+    {
+        var frozen = await fleet.AddCluster(3);
+        var order = new CampaignOrder(PatchMode.Apply, "admin") { Reboot = RebootPolicy.Never };
+        var monthly = fleet.Nightly() with { Action = ScheduleAction.Campaign, Campaign = order, When = "first Saturday at 03:00" };
+        var hosts = await fleet.Add(monthly);
+        var window = fleet.NextWindow(hosts);
+        await fleet.Grains.Book().PutFreeze(new("holiday", [new(fleet.Now, window.AddDays(1))]) { Clusters = [frozen] });
+        await Play(hosts);
+
+        await fleet.SetClockTo(window.AddDays(7).AddHours(-18));
+
+        var nodes = (await fleet.Run(hosts, window.AddDays(7), RunStatus.AwaitingApproval)).Targets;
+        Assert.Equal([frozen, frozen, frozen], nodes.Select(node => node.Via.Cluster));
+        var rows = await fleet.Grains.AddScheduledWork([AgentRow.Of(await fleet.Machine(nodes[0].Id))!], Sight.All, fleet.Now);
+        Assert.Equal(new(window.AddDays(7), hosts.Name, NeedsApproval: true), rows[0].Scheduled);
     }
 
     private async Task Play(Schedule schedule)

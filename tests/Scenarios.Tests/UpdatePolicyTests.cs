@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Scenarios.Tests;
@@ -57,6 +58,31 @@ public sealed class UpdatePolicyTests : IAsyncLifetime
 
         Assert.Equal(UpdatePolicies.RefusalCode, Assert.Single((await fleet.Run(schedule, window)).Targets).Reason?.Code);
         Assert.Empty(fleet.Done);
+    }
+
+    [Fact]
+    public async Task A_nightly_run_takes_a_stopped_container_only_if_it_may_start_it()
+    {
+        var other = await fleet.AddCluster(1, Guest("off") with { Status = GuestStatus.Stopped });
+        var nightly = fleet.Nightly() with { Clusters = [other], Patch = new(PatchMode.Apply, [], "admin") { IsNightly = true } };
+        var starting = nightly with { Id = fleet.NewId(), Name = "starting", Patch = nightly.Patch with { StartStopped = true } };
+
+        Assert.Empty((await fleet.RunNow(await fleet.Add(nightly))).Targets);
+        Assert.Equal("off", Assert.Single((await fleet.RunNow(await fleet.Add(starting))).Targets).Name);
+    }
+
+    [Fact]
+    public async Task The_queued_update_of_a_node_is_refused_once_the_node_is_ignored()
+    {
+        var mayEnd = new TaskCompletionSource<bool>();
+        fleet.AtWork = _ => mayEnd.Task;
+        await fleet.Install("web");
+        var queued = await fleet.Install("pve1");
+
+        await cluster.AnnotateNode(NodeName.Parse("pve1"), Set(UpdatePolicy.Ignored));
+        mayEnd.SetResult(true);
+
+        Assert.Equal(UpdatePolicies.RefusalCode, (await fleet.End(queued)).Failure?.Code);
     }
 
     private static AnnotationChange Set(UpdatePolicy policy) => new(null, null, null, null) { Policy = policy };

@@ -125,7 +125,9 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     {
         afterUpdate = new() { Before = Before, Failed = Dead, RolledBack = true, StillFailing = Dead };
         Assert.EndsWith("No package is held.", (await fleet.End(await fleet.Install("web"))).Failure!.Message);
-        Assert.DoesNotContain("held", Assert.Single(await fleet.OpenAlerts("patch-failed")).Cure);
+        var alert = Assert.Single(await fleet.OpenAlerts("patch-failed"));
+        Assert.DoesNotContain("held", alert.Cure);
+        Assert.True(alert.IsOutage);
         fleet.Publish("libtls");
         afterUpdate = new() { Before = Before, Failed = Dead, InDoubt = true };
         Assert.Equal("probe-failed", (await fleet.End(await fleet.Install("web"))).Failure!.Code);
@@ -139,7 +141,8 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         await fleet.End(await fleet.Install("web"));
         var held = await AlertWhen(alert => alert.Text.EndsWith(" held.", StringComparison.Ordinal), "the hold in the alert");
         Assert.Matches(@"web: Update rolled back: port 8080 stopped answering\. .* 1 package is held\.$", held.Text);
-        Assert.Contains("release", held.Cure);
+        Assert.Contains("A held update is tried again", held.Cure);
+        Assert.False(held.IsOutage);
 
         var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
         await holds.Remove(Assert.Single(await holds.All()).Id);

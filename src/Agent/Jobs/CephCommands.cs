@@ -42,7 +42,7 @@ internal sealed class CephRestartCommand(Host host, NodeName node, RestartCeph j
     private readonly CephClient ceph = new(new(host));
 
     /// <inheritdoc/>
-    public string Name => $"the reboot of {job.Daemon}";
+    public string Name => $"the restart of {job.Daemon}";
 
     /// <inheritdoc/>
     public ExitCodeMeaning Meaning => ExitCodeMeaning.Ended;

@@ -76,7 +76,7 @@ internal sealed class SilenceMails(Host host, NodeName node, IReadOnlyList<Uri> 
             2. If the server runs, check the way to it. Run on {node}: nannyagent doctor
             3. If you no longer use NannyOrleans, run on each host: apt purge nannyagent
 
-            One host of a cluster sends this email. A reminder follows each week, and a email when the server is back.
+            One host of a cluster sends this email. A reminder follows each week, and another email when the server is back.
             To switch this off, set "mail_without_server: false" in {AgentConfig.DefaultPath} on each host.
 
             """);

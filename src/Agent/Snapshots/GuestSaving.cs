@@ -338,7 +338,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
 
         var oldest = now.AddHours(-(policy.BackupHours ?? 24));
         var verified = usable.Find(archive => archive.Verification is "ok" && archive.Point.At <= now && archive.Point.At > oldest);
-        if (order.IsNightly)
+        if (order.IsNightly && policy.BackupHours is not 0)
         {
             verified = usable.Find(archive => archive.Point.At <= now && now - archive.Point.At < NightlyBackupAge) ?? verified;
         }

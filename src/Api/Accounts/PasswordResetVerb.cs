@@ -102,8 +102,8 @@ internal static class PasswordResetVerb
         if (hadFactor)
         {
             lines.Add(removesFactor
-                ? "Two-factor authentication is switched off. Set up a new one after you sign in."
-                : $"Two-factor authentication is still needed. If it is lost too, run this again with {RemoveFactor}.");
+                ? "Two-factor authentication is switched off. Set it up again after you sign in."
+                : $"Two-factor authentication is still needed. If you have lost that device too, run this again with {RemoveFactor}.");
         }
 
         if (await accounts.PersonalTokens.AnyAsync(token => token.PersonId == person.Id && token.ExpiresAt > now))

@@ -155,7 +155,7 @@ internal sealed partial class AttentionReader(
     private async Task ReadPending()
     {
         var waiting = await ListMachines("verdict=='needs-work'||verdict=='urgent'", MostPending);
-        var unknown = await ListMachines("packages_state=='unknown'&&update_status!=null&&status!='stopped'", 0);
+        var unknown = await ListMachines(ScheduleOutlook.UncheckedFilter, 0);
         var outlook = await grains.ReadOutlook(waiting.Rows, who.Sight, facts.Now);
         var scheduled = new Dictionary<string, ScheduledWork>();
         foreach (var row in waiting.Rows.Where(row => row.Facets!.Verdict is FacetState.NeedsWork))

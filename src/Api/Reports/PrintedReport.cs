@@ -78,7 +78,7 @@ internal sealed class PrintedReport(ComplianceReport report, ComplianceQuery que
         paper.Fact("Made by", $"{report.MadeBy}, on {Time(report.MadeAt ?? report.At)} UTC");
         paper.Markup("""</dl><div class="result">""");
         paper.Element("p", Result(report), "headline");
-        paper.Element("p", $"{Number(report.Totals.Overdue)} overdue, {Number(report.Totals.Unknown)} not checked", "lead");
+        paper.Element("p", $"{Number(report.Totals.Overdue)} overdue, {DescribeUnknown(report.Totals)}", "lead");
         foreach (var sentence in report.NotLookedAt)
         {
             paper.Element("p", sentence);

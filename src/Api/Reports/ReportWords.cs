@@ -23,6 +23,14 @@ internal static class ReportWords
         return machines is 0 ? "No machines" : $"{Number(report.Totals.Compliant)} of {Number(machines)} compliant";
     }
 
+    public static string DescribeUnknown(ComplianceTotals totals)
+    {
+        (int Machines, string Word)[] kinds = [(totals.Ignored, "ignored"), (totals.Unsupported, "unsupported")];
+        var details = string.Join(", ", kinds.Where(kind => kind.Machines > 0).Select(kind => $"{Number(kind.Machines)} {kind.Word}"));
+        var all = $"{Number(totals.Unknown)} not checked";
+        return details is "" ? all : $"{all} ({details})";
+    }
+
     public static string Period(ComplianceReport report) => $"{Day(report.From)} to {Time(report.At)} UTC";
 
     public static string Activity(ComplianceTotals totals)
@@ -72,7 +80,7 @@ internal static class ReportWords
         if (report.Rules.Any(rule => rule.ExploitedDays is not null))
         {
             yield return "The days of an exploited vulnerability count from when the server first knew it and its fix. "
-                + "They also count while the fix is held or old code runs, but not while the risk is accepted.";
+                + "They also count while the fix is held or a restart is required, but not while the risk is accepted.";
         }
 
         yield return "The release of the operating system must still get updates.";
@@ -136,7 +144,7 @@ internal static class ReportWords
             { IsAccepted: true } => "accepted",
             { State: FindingState.Held } => "fix is held",
             { State: FindingState.LeftOver } => "left over from an earlier release",
-            { State: FindingState.OldCode } => "fix installed, old code runs",
+            { State: FindingState.OldCode } => "fix installed, restart required",
             { State: FindingState.NoFix } => "no fix in its repositories",
             _ => "fix can be installed",
         };

@@ -97,6 +97,7 @@ internal sealed class Previews(
     {
         var owner = await ticks.OwnerOf(schedule);
         var context = await grains.WithRing(new ScheduleContext(book, schedule, owner, clock.GetUtcNow()));
+        context = context with { CatchUpWindow = (await grains.ReadCatchUp(schedule))?.Window };
         var selection = selected.BySchedule[schedule.Id];
         if (SeesWhole(rights, schedule))
         {

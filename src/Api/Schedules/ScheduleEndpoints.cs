@@ -177,7 +177,7 @@ internal static class ScheduleEndpoints
         }
 
         var schedule = preview.Context.Schedule;
-        if (schedule.WindowsAfter(preview.Context.Now).FirstOrDefault() is not { } window)
+        if (preview.WindowsAfter(preview.Context.Now).FirstOrDefault() is not { } window)
         {
             return TypedResults.Ok(Enumerable.Empty<RunTargetView>());
         }

@@ -28,7 +28,8 @@ public sealed record AttentionView(IReadOnlyList<Need> Items, int Count, int Ope
         _ => "Nothing needs attention",
     };
 
-    private string[] Down => [.. Items.Where(item => item is { Rank: NeedRank.Unhealthy, NeedsDecision: true }).Select(item => item.Who)];
+    // A mute stops notifications, but the machine is still down.
+    private string[] Down => [.. Items.Where(item => item.Rank is NeedRank.Unhealthy).Select(item => item.Who)];
 
     /// <summary>True when an empty list means that nothing needs attention.</summary>
     public bool IsComplete => Problem is null && Search is { SucceededAt: not null, Problem: null };

@@ -62,7 +62,7 @@ internal static class AlertCommands
         var list = NamedThings.Plain(
             "list", "List open alerts, the worst first.", call => List(call, call.Parsed.GetValue(ended), machines));
         return CommandLine.Group(
-            "alert", "Alerts: what needs a user.",
+            "alert", "Alerts: what needs your attention.",
             machines.AddTo(NamedThings.With(list, ended, Listing.Option)), show, seen, MuteCommands.OfOneAlert(id));
     }
 

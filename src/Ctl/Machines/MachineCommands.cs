@@ -70,6 +70,11 @@ internal static class MachineCommands
         var spare = machine.Value is GuestRow { ReplacedBy: { } successor } ? $"spare of {successor}" : null;
         var reasons = string.Join("; ", new[] { spare, setback, Causes(machine) }.Where(reason => reason is { Length: > 0 }).Distinct());
         var verdict = VerdictOf(machine).Word() ?? machine.Text(row => row.Verdict);
+        if (machine.Value is { Scheduled: { } work, InstallFailure: null } && VerdictOf(machine) is FacetState.NeedsWork)
+        {
+            verdict = $"scheduled for {Times.Exact(work.At, TimeForm.Minute)}";
+        }
+
         return string.Join(": ", new[] { verdict, reasons }.Where(part => part is { Length: > 0 }));
     }
 
@@ -130,7 +135,7 @@ internal static class MachineCommands
     {
         if (!machine.CanBeUpdated)
         {
-            return machine.Guest is { NotCovered: not null } ? "not covered" : "no agent";
+            return machine.Guest is { NotCovered: not null } ? "unsupported" : "no agent";
         }
 
         if (machine.Guest is { UpdateImage: false })

@@ -129,7 +129,7 @@ internal static class StatusCommand
         Some("Fixes can't arrive: ", status.NoFixes);
         Some("Images or applications need attention: ", status.ApplicationsOld);
         Some("Images or applications not checked: ", status.ApplicationsUnknown);
-        Some("Restart needed: ", status.RestartNeeded);
+        Some("Reboot required: ", status.RestartNeeded);
         Some("Outdated libraries are still in use: ", status.OldCode);
         Some("Unsupported VMs: ", status.WithoutAgent is 0 ? [] : [$"{status.WithoutAgent}"]);
         Some("Ignored machines: ", status.Ignored is 0 ? [] : [$"{status.Ignored}"]);

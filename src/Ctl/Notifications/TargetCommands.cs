@@ -14,7 +14,7 @@ internal static class TargetCommands
 {
     private const string Kinds = """
         Create a target, or change the given fields. Each kind needs:
-        email: --to, --smtp-server; for a sign-in also --user and a secret
+        mail: --to, --smtp-server; for a sign-in also --user and a secret
         proxmox: nothing; with several clusters --to CLUSTER
         ntfy, slack, discord, teams, webhook: an address
         gotify: an address and a secret

@@ -65,7 +65,7 @@ internal static class WatchCommands
 
     private static async Task<string?> Failing(Invocation call, string name)
     {
-        var ended = await Run(call, name, "probe", $"Probing {name}");
+        var ended = await Run(call, name, "probe", $"Running health checks on {name}");
         if (ended.View.Evidence?.StillFailing is not [_, ..] failing)
         {
             return null;

@@ -57,9 +57,9 @@ internal static class RestartCommand
 
             Consent.MustBePossible(parsed);
             var chosen = await machines.Read(parsed, server, cancellation);
-            var what = parsed.GetValue(services) ? "the services that use outdated libraries on " : string.Empty;
+            var what = parsed.GetValue(services) ? "Restart the services that use outdated libraries on" : "Reboot";
             var named = string.Join(", ", chosen.Select(machine => $"{machine.Name} ({machine.Kind})"));
-            if (!Consent.IsGiven(parsed, $"Reboot {what}{named}?"))
+            if (!Consent.IsGiven(parsed, $"{what} {named}?"))
             {
                 return ExitCodes.Failed;
             }

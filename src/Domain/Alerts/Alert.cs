@@ -41,6 +41,10 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
     /// <summary>The source of the update that has failed; null for other alerts.</summary>
     public string? Source { get; init; }
 
+    /// <summary>True when a rollback did not help, because the same health checks failed afterwards.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool StillFails { get; init; }
+
     /// <summary>How long it has to last to be an alert.</summary>
     public int AfterMinutes { get; init; }
 
@@ -89,6 +93,7 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
     [JsonIgnore]
     public bool IsOutage => Code is JobCode.ProbeFailed or JobCode.WorseAfterRun or JobCode.WorseAfterRestart or "rollback-failed"
         or "revert-failed" or "service-failed" or "unhealthy" or "command-after-failed"
+        || StillFails
         || (Kind is "task-failed" && Code is JobCode.Timeout or JobCode.CommandFailed or "interrupted");
 
     /// <summary>What to do about it.</summary>

@@ -119,8 +119,9 @@ public static class AlertMachine
             latest = latest with { EndedAt = null, Returns = alert.Returns + 1 };
         }
 
-        var announced = HasGrown(alert, found) ? null : alert.Announced;
-        latest = latest with { Subjects = SubjectsAfter(alert, found) };
+        var isNewOutage = found.StillFails && !alert.StillFails;
+        var announced = HasGrown(alert, found) || isNewOutage ? null : alert.Announced;
+        latest = latest with { Subjects = SubjectsAfter(alert, found), StillFails = found.StillFails };
 
         // Another list with the same numbers would make it another record, to be stored at each search.
         var cves = (found.Cves ?? []).SequenceEqual(alert.Cves ?? []) ? alert.Cves : found.Cves;

@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -25,6 +26,10 @@ public sealed record FailedTask(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Undone { get; init; }
 
+    /// <summary>True when a rollback did not help, because the same health checks failed afterwards.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool StillFails { get; init; }
+
     /// <summary>The failure of an ended operation; null when it is no reason for an alert.</summary>
     public static FailedTask? Of(OperationRecord ended, DateTimeOffset now)
     {
@@ -34,7 +39,7 @@ public sealed record FailedTask(
             return null;
         }
 
-        if (failure.Code is UpdatePolicies.RefusalCode)
+        if (failure.Code is UpdatePolicies.RefusalCode or MinimumAge.RefusalCode)
         {
             return null;
         }
@@ -77,6 +82,9 @@ public sealed record FailedTask(
         return new(ended.Id.Value, ended.Cluster, ended.Target, source, failure.Code, failure.Message, ended.ReportedAt ?? now)
         {
             Undone = JobCode.IsUndone(failure.Code) ? VersionsOf(ended) : null,
+
+            // A guest that fails other checks after its rollback is marked as down, which has its own alert.
+            StillFails = ended.Evidence?.IsCleared() is true,
         };
     }
 

@@ -226,6 +226,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
             FailedAt = task.At,
             Source = task.Source,
             Subjects = task.Undone,
+            StillFails = task.StillFails,
         };
     }
 

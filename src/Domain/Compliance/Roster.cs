@@ -323,7 +323,7 @@ public sealed record RosterMachine(string Id, string Name, IReadOnlyList<string>
 
     /// <summary>True for a guest that can't be updated from here, such as a Windows VM.</summary>
     [JsonIgnore]
-    public bool IsUnsupported => Unchecked is Roster.NoAgent or Roster.OfImage;
+    public bool IsUnsupported => Host is not null && Unchecked is Roster.NoAgent or Roster.OfImage;
 
     /// <summary>When the server first saw that, without a break since; null when it lacks none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -66,7 +66,7 @@ public sealed record ApplicationSeen(string Name, ApplicationState State)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? NewestSeenAt { get; init; }
 
-    /// <summary>When the server first saw any version newer than <see cref="Installed"/>.</summary>
+    /// <summary>When the server first saw any version newer than <see cref="Installed"/>, or first could not tell.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? NewerSince { get; init; }
 

@@ -325,7 +325,7 @@ public sealed record Gathering(DateTimeOffset Since, DateTimeOffset Due, IReadOn
     // An approval goes alone, for its link.
     internal bool Takes(Alert alert)
     {
-        if (Alerts.Count >= Delivery.MostTogether || alert.Kind is "approval")
+        if (Alerts.Count >= Delivery.MostTogether || alert.Kind is "approval" || alert.IsOutage != Alerts[0].IsOutage)
         {
             return false;
         }

@@ -235,8 +235,6 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         {
             Note = "The Proxmox VE tags `nanny-ignore` and `nanny-report-only` also restrict the policy.",
         },
-        ["age-unknown"] = new("has an application whose newest version is unknown, so it never reaches the minimum age",
-            "Give the application a repository, or set this guest's minimum age to 0."),
         ["too-new"] = new("has no image or application update that has reached the minimum age", "A later run installs it.")
         {
             Note = "The guest setting for that is `minimum_age_days`.",
@@ -351,7 +349,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         {
             Note = "For example, a job runs there.",
         },
-        ["restart-needs-person"] = new("can't be rebooted without a user", "Reboot it yourself. The message says what it needs.")
+        ["restart-needs-person"] = new("can't be rebooted unattended", "Reboot it yourself. The message says what it needs.")
         {
             Note = "Something in it would not come back by itself.",
         },

@@ -42,7 +42,9 @@ public static class WorkKinds
         [WorkKind.Revert] = new(
             WorkType.Update, Traits.Changes | Traits.InLedger,
             new("Revert", "Reverting an update", "Reverting an update of", "Reverted an update of", "Could not revert the update of")),
-        [WorkKind.Probe] = new(WorkType.Update, Traits.InLedger, new("Health checks", "Probing", "Probing", "Checked", "Could not check")),
+        [WorkKind.Probe] = new(
+            WorkType.Update, Traits.InLedger,
+            new("Health checks", "Running health checks", "Running health checks on", "Checked", "Could not check")),
         [WorkKind.Acceptance] = new(
             WorkType.Update, Traits.InLedger, new("Acceptance", "Accepting", "Accepting", "Accepted", "Could not accept")),
         [WorkKind.ProtectionStep] = new(WorkType.Update, Traits.None, WorkWords.OfStep("Step of a protected update")),

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Schedules;
@@ -27,23 +28,29 @@ public static class CatchUp
     }
 
     /// <summary>Returns the window that is on offer now. A successful extra run or a change of the schedule withdraws it.</summary>
-    public static Period? FindWindow(ScheduleState state, Schedule schedule)
+    /// <param name="past">The runs that have ended, newest first.</param>
+    /// <param name="schedule">The schedule as it is now.</param>
+    public static CatchUpOffer? FindOffer(IEnumerable<ScheduleRun> past, Schedule schedule)
     {
-        var last = state.Past.FirstOrDefault(run => !run.IsExtra || run.Reason is null);
-        return last?.Schedule.ChangedAt == schedule.ChangedAt ? FindWindow(last) : null;
+        var last = past.FirstOrDefault(run => !run.IsExtra || run.Reason is null);
+        if (last?.Schedule.ChangedAt != schedule.ChangedAt || FindWindow(last) is not { } window)
+        {
+            return null;
+        }
+
+        // An approved plan covers only the nodes themselves.
+        return new(window, schedule with
+        {
+            ApprovalLead = schedule.ApprovalLead ?? ApprovalLead,
+            Campaign = schedule.Campaign! with { Guests = GuestsFirst.None, GuestTag = null },
+            Clusters = last.Reason is null ? ListMissedClusters(last) : last.Schedule.Clusters,
+        });
     }
 
     /// <summary>Says why a run did nothing, and when it is offered again.</summary>
     internal static string Explain(ScheduleRun run, Refusal reason) => FindWindow(run) is { } window
         ? $"{reason.Message} It is offered again for {ReportLines.FormatStart(run with { Window = window }, "dddd d MMM")}."
         : reason.Message;
-
-    /// <summary>Returns the schedule as it runs in such a window. An approved plan covers only the nodes themselves.</summary>
-    internal static Schedule RequireApproval(Schedule schedule) => schedule with
-    {
-        ApprovalLead = schedule.ApprovalLead ?? ApprovalLead,
-        Campaign = schedule.Campaign! with { Guests = GuestsFirst.None, GuestTag = null },
-    };
 
     private static bool WasMissed(ScheduleRun run)
     {
@@ -52,7 +59,19 @@ public static class CatchUp
             return reason.Code is "missed" or "not-approved" or "frozen";
         }
 
-        return run.Targets.All(node => node.Status is TargetStatus.Skipped)
-            && run.Targets.Any(node => node.Reason?.Code is JobCode.TooLate or "agent-offline" or "frozen");
+        return ListMissedClusters(run) is not [];
     }
+
+    private static ClusterId[] ListMissedClusters(ScheduleRun run) =>
+    [
+        .. run.Targets.GroupBy(node => node.Via.Cluster)
+            .Where(nodes => nodes.All(node => node.Status is TargetStatus.Skipped))
+            .Where(nodes => nodes.Any(node => node.Reason?.Code is JobCode.TooLate or "agent-offline" or "frozen"))
+            .Select(nodes => nodes.Key),
+    ];
 }
+
+/// <summary>An extra window for a rolling update that was missed.</summary>
+/// <param name="Window">The window.</param>
+/// <param name="Schedule">The schedule as it runs then: with approval, and only in the clusters that were missed.</param>
+public sealed record CatchUpOffer(Period Window, Schedule Schedule);

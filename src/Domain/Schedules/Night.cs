@@ -6,7 +6,7 @@ namespace NannyOrleans.Domain.Schedules;
 /// <param name="Runs">The runs with their schedules, oldest first.</param>
 public sealed record Night(IReadOnlyList<(Schedule Schedule, RunSummary Run)> Runs)
 {
-    private static readonly TimeSpan LongestGap = TimeSpan.FromHours(3);
+    private static readonly TimeSpan Length = TimeSpan.FromHours(6);
 
     /// <summary>The id of its first run.</summary>
     public JobId Id => Runs[0].Run.Id;
@@ -44,5 +44,5 @@ public sealed record Night(IReadOnlyList<(Schedule Schedule, RunSummary Run)> Ru
     }
 
     private bool Takes(Schedule schedule, DateTimeOffset start) =>
-        start - Runs[^1].Run.Start <= LongestGap && Runs.All(entry => entry.Schedule.Id != schedule.Id);
+        start - Runs[0].Run.Start <= Length && Runs.All(entry => entry.Schedule.Id != schedule.Id);
 }

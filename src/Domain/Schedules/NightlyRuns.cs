@@ -14,11 +14,12 @@ public static class NightlyRuns
     public static readonly TimeSpan Lead = TimeSpan.FromHours(2);
 
     /// <summary>False for a guest on which the run could only fail or be skipped, every night. The weekly run covers those.</summary>
-    internal static bool CanUpdate(FleetMember member)
+    internal static bool CanUpdate(Schedule schedule, FleetMember member)
     {
         var row = member.Rows[0];
         var marksNoSecurityUpdates = row.PlatformFamily is "alpine" or "arch" || row is { PendingUpdates: > 0, SecurityUpdates: null };
-        return row.UpdateStatus is not null && !marksNoSecurityUpdates && member.Target.Guest?.Status is not GuestStatus.Stopped;
+        var staysStopped = member.Target.Guest?.Status is GuestStatus.Stopped && !schedule.Patch.StartStopped;
+        return row.UpdateStatus is not null && !marksNoSecurityUpdates && !staysStopped;
     }
 
     /// <summary>Refuses a guest whose host would remove the weekly restore point, and make a backup every night.</summary>

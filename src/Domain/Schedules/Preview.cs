@@ -90,7 +90,7 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
                 return [];
             }
 
-            return context.Schedule.WindowsAfter(context.Now);
+            return WindowsAfter(context.Now);
         }
     }
 
@@ -131,6 +131,13 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
         }
     }
 
+    /// <summary>Lists the windows that open after an instant, including one that makes up for a missed rolling update.</summary>
+    public IEnumerable<Period> WindowsAfter(DateTimeOffset instant)
+    {
+        var regular = context.Schedule.WindowsAfter(instant);
+        return context.CatchUpWindow is { } extra && extra.Start > instant ? regular.Prepend(extra) : regular;
+    }
+
     /// <summary>Lists the targets of a window, with the reason for each that would be skipped.</summary>
     public IEnumerable<RunTarget> TargetsOf(Period window)
     {
@@ -158,7 +165,7 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
         RunFreeze? before = null;
         for (var passed = 0; passed < MostFreezesPassed && context.Schedule.Enabled; passed++)
         {
-            if (context.Schedule.WindowsAfter(after).FirstOrDefault() is not { } window)
+            if (WindowsAfter(after).FirstOrDefault() is not { } window)
             {
                 break;
             }
@@ -191,7 +198,7 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
             var (run, freeze) = FirstUnfrozen(after);
             if (freeze is not null)
             {
-                yield return Of(context.Schedule.WindowsAfter(after).First()) with { Freeze = freeze };
+                yield return Of(WindowsAfter(after).First()) with { Freeze = freeze };
             }
 
             if (run is null)

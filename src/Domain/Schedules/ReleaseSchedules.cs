@@ -44,7 +44,7 @@ internal static class ReleaseSchedules
         {
             yield return (
                 "approval_hours",
-                "This schedule would upgrade from one release to the next, and each new container too, without a user. "
+                "This schedule would upgrade from one release to the next, and each new container too, without asking you. "
                 + "Set approval_hours. For one upgrade at a later time, you can also use start_at.");
         }
 

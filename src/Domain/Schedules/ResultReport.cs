@@ -102,13 +102,11 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
         }
     }
 
-    private static ReportLine DescribeDown(AgentRow row) => DescribeDown(row.Id, AgentRow.NameOf(row), row.UpdateFailure?.Message);
-
-    private static ReportLine DescribeDown(string id, string name, string? cause) =>
-        ReportLines.Create(ReportTopic.Down, [name], cause ?? "It fails its health checks.") with
+    private static ReportLine DescribeDown(AgentRow row) =>
+        ReportLines.Create(ReportTopic.Down, [AgentRow.NameOf(row)], row.UpdateFailure?.Message ?? "It fails its health checks.") with
         {
-            AgentId = id,
-            Link = ReportLink.ToRepair(id),
+            AgentId = row.Id,
+            Link = ReportLink.ToRepair(row.Id),
         };
 
     private IEnumerable<RunTarget> ListUpdated(IEnumerable<ScheduleRun> runs) => runs.Where(run => run.Schedule.Installs)
@@ -151,10 +149,11 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
         var hasFailed = target.Status is TargetStatus.Failed;
         var hasFailedChecks = hasFailed && target.Reason?.Code is JobCode.ProbeFailed or JobCode.WorseAfterRestart;
 
-        // The list of machines that are down may lag behind the run.
+        // The stored outcome can't say that it is down now, because it may have been repaired, ignored or deleted since.
         if (target.Outcome is UpdateOutcome.Worse)
         {
-            return DescribeDown(target.Id, target.Name, target.Reason?.Message);
+            var failure = target.Reason?.Message ?? "It failed its health checks after the update.";
+            return ReportLines.Create(ReportTopic.Failed, [target.Name], failure) with { AgentId = target.Id };
         }
 
         var repair = target.Repair;

@@ -89,7 +89,7 @@ public static class RunTargets
     {
         var changes = schedule.Action is not ScheduleAction.Check;
         return member.Target.Policy.Refuse(member.Name, changes, isUnattended: true) is null
-            && (!schedule.IsNightly || NightlyRuns.CanUpdate(member));
+            && (!schedule.IsNightly || NightlyRuns.CanUpdate(schedule, member));
     }
 
     private static bool IsChosen(Schedule schedule, Func<AgentRow, bool>? filter, FleetMember member) =>

@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
@@ -182,7 +183,8 @@ public static class RunWork
     /// <summary>True for work that has ended before it changed anything, and that a run counts as skipped.</summary>
     internal static bool IsUntried(OperationRecord operation) => operation.Status is OperationStatus.Cancelled
         || operation.Failure?.Code is JobCode.TooLate or JobCode.Locked or JobCode.HaMoving or JobCode.NeverRan
-            or OperationMachine.PlanChanged or RestartGates.NotReady or JobCode.WatchOnly or UpdatePolicies.RefusalCode;
+            or OperationMachine.PlanChanged or RestartGates.NotReady or JobCode.WatchOnly or UpdatePolicies.RefusalCode
+            or MinimumAge.RefusalCode;
 
     private static BatchTarget InBatch(RunTarget target)
     {

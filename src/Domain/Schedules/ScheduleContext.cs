@@ -14,6 +14,9 @@ public sealed record ScheduleContext(ScheduleBook Book, Schedule Schedule, Right
     /// <summary>The reason why the earlier ring stops this one; null when it does not.</summary>
     public Refusal? Ring { get; init; }
 
+    /// <summary>The extra window that makes up for a missed rolling update; null for none. Only previews read it.</summary>
+    public Period? CatchUpWindow { get; init; }
+
     /// <summary>The groups.</summary>
     public GroupRules Groups { get; init; } = new([]);
 

@@ -99,7 +99,13 @@ public static class ScheduleMachine
     /// <summary>Gives a starting run its targets, those first that the last run left out.</summary>
     public static ScheduleState Select(ScheduleState state, IReadOnlyList<RunTarget> targets, ScheduleContext context, Func<JobId> next)
     {
-        var run = state.Run! with { Unaffected = targets.Count(ExploitedFixes.NeedsNothing) };
+        // A catch-up run may cover fewer clusters than its schedule.
+        if (state.Run!.Schedule is { Campaign: not null, Clusters: [_, ..] clusters })
+        {
+            targets = [.. targets.Where(node => clusters.Contains(node.Via.Cluster))];
+        }
+
+        var run = state.Run with { Unaffected = targets.Count(ExploitedFixes.NeedsNothing) };
         targets = [.. targets.Where(target => !ExploitedFixes.NeedsNothing(target))];
         if (targets.Count > BatchState.MaxTargets)
         {
@@ -206,11 +212,11 @@ public static class ScheduleMachine
         var now = context.Now;
         var handledUntil = state.Handled > schedule.ChangedAt ? state.Handled : schedule.ChangedAt;
         var windows = schedule.WindowsAfter(handledUntil);
-        if (CatchUp.FindWindow(state, schedule) is { } again && again.Start > handledUntil && now < again.End
+        if (CatchUp.FindOffer(state.Past, schedule) is { } offer && offer.Window.Start > handledUntil && now < offer.Window.End
             && now < windows.FirstOrDefault()?.Start)
         {
-            windows = [again];
-            schedule = CatchUp.RequireApproval(schedule);
+            windows = [offer.Window];
+            schedule = offer.Schedule;
         }
 
         // Of several windows that have opened, only the newest may still be used.

@@ -14,11 +14,20 @@ namespace NannyOrleans.Domain.Schedules;
 /// </summary>
 public sealed class ScheduleOutlook(ScheduleBook book, GroupRules rules, IReadOnlyList<ClusterBrief> clusters, DateTimeOffset now)
 {
+    /// <summary>The filter for running machines whose pending work is not known, although a check should show it.</summary>
+    public const string UncheckedFilter =
+        $"packages_state=='unknown'&&{Checkable}||applications_state=='unknown'&&{Checkable}||restart_state=='unknown'&&{Checkable}";
+
+    private const string Checkable = "update_status!=null&&status!='stopped'";
+
     /// <summary>Two first Saturdays may be five weeks apart. Work that waits longer does not count as scheduled.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromDays(37);
 
     private readonly Dictionary<JobId, Func<AgentRow, bool>> filters = [];
     private readonly Dictionary<(JobId, DateTimeOffset), (Period Window, IReadOnlyList<ActiveFreeze> Freezes)[]> windows = [];
+
+    /// <summary>The extra windows that make up for missed rolling updates.</summary>
+    public IReadOnlyList<CatchUpOffer> Offers { get; init; } = [];
 
     /// <summary>True when a machine has updates that are not held, or needs a restart.</summary>
     public static bool HasWork(AgentRow row) => LacksPackages(row) || row.Facets is { Restart.NeedsWork: true } || LacksApplications(row);
@@ -65,9 +74,19 @@ public sealed class ScheduleOutlook(ScheduleBook book, GroupRules rules, IReadOn
     }
 
     /// <summary>True when a machine has work that its owner expects to happen by itself, but that no schedule will do.</summary>
-    public bool IsUncovered(AgentRow row) =>
-        HasWork(row) && row is { UpdatePolicy: UpdatePolicy.Automatic, WatchOnly: false } && Find(row) is null
-        && !ListSchedules(row).Any(schedule => schedule.Follows is not null); // its updates come when the ring has tested them
+    public bool IsUncovered(AgentRow row)
+    {
+        if (!HasWork(row) || row is not { UpdatePolicy: UpdatePolicy.Automatic, WatchOnly: false } || Find(row) is not null)
+        {
+            return false;
+        }
+
+        // A ring installs updates once they are tested, but a reboot needs a schedule that does it.
+        var schedules = ListSchedules(row);
+        var restart = row.Facets!.Restart;
+        var isRebooted = schedules.Any(schedule => schedule.Restarts(restart) && FindWindow(schedule, row, now) is not null);
+        return (restart.NeedsWork && !isRebooted) || schedules.All(schedule => schedule.Follows is null);
+    }
 
     private static bool LacksPackages(AgentRow row) =>
         row.Facets?.Packages.Code is FacetCode.Pending && row.PendingUpdates > row.HeldUpdates;
@@ -114,6 +133,12 @@ public sealed class ScheduleOutlook(ScheduleBook book, GroupRules rules, IReadOn
 
     private ScheduledWork? FindWindow(Schedule schedule, AgentRow row, DateTimeOffset after)
     {
+        var offer = Offers.FirstOrDefault(offer => offer.Schedule.Id == schedule.Id && offer.Window.Start > after);
+        if (offer is not null && Selects(offer.Schedule, row) && IsOpen(offer.Window, book.ActiveFreezes(schedule, offer.Window, now)))
+        {
+            return new(offer.Window.Start, schedule.Name, NeedsApproval: true);
+        }
+
         const int MaxWindows = 40;
         if (!windows.TryGetValue((schedule.Id, after), out var coming))
         {
@@ -121,8 +146,11 @@ public sealed class ScheduleOutlook(ScheduleBook book, GroupRules rules, IReadOn
             windows[(schedule.Id, after)] = coming = [.. periods.Select(window => (window, book.ActiveFreezes(schedule, window, now)))];
         }
 
-        var open = coming.FirstOrDefault(one => !one.Freezes.Any(active => active.From <= one.Window.Start && Covers(active.Freeze, row)));
+        var open = coming.FirstOrDefault(one => IsOpen(one.Window, one.Freezes));
         return open.Window is { } first ? new(first.Start, schedule.Name, schedule.ApprovalLead is not null) : null;
+
+        bool IsOpen(Period window, IReadOnlyList<ActiveFreeze> freezes) =>
+            !freezes.Any(active => active.From <= window.Start && Covers(active.Freeze, row));
     }
 
     // The groups of a node's guests count for the node, and those of a VM for its agent, but their rows don't have them.

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Updates;
@@ -17,25 +18,24 @@ public static class MinimumAge
     /// <summary>The code of a task that is skipped because none of its updates is old enough.</summary>
     public const string RefusalCode = "too-new";
 
-    /// <summary>The code of a task that is skipped because the versions of its applications are unknown.</summary>
-    public const string UnknownCode = "age-unknown";
-
     // A project that releases more often than the minimum age would otherwise never be updated.
     private const int DeadlineFactor = 3;
 
     /// <summary>Carries the dates of an item over from its previous check.</summary>
     public static ApplicationSeen AddDates(ApplicationSeen item, ApplicationSeen? before, DateTimeOffset now)
     {
-        if (item is not ({ State: ApplicationState.Newer } or { WasNewer: true }))
+        var isNewer = IsNewer(item);
+        if (!isNewer && !HasUnknownVersion(item))
         {
             return item with { NewestSeenAt = null, NewerSince = null };
         }
 
         var isSameVersion = before?.Newest == item.Newest;
-        var isSameWait = item.Installed is null || before?.Installed == item.Installed;
+        var isSameWait = (item.Installed is null || before?.Installed == item.Installed) && IsNewer(before) == isNewer;
+        var seenAt = (isSameVersion ? before?.NewestSeenAt : null) ?? now;
         return item with
         {
-            NewestSeenAt = (isSameVersion ? before?.NewestSeenAt : null) ?? now,
+            NewestSeenAt = isNewer ? seenAt : null,
             NewerSince = (isSameWait ? before?.NewerSince : null) ?? now,
         };
     }
@@ -44,7 +44,7 @@ public static class MinimumAge
     public static DateTimeOffset? FindDue(ApplicationSeen item, int days)
     {
         var aged = item.NewestSeenAt?.AddDays(days);
-        var deadline = item.NewerSince?.AddDays(DeadlineFactor * days);
+        var deadline = FindDeadline(item, days);
         return deadline < aged ? deadline : aged;
     }
 
@@ -65,7 +65,7 @@ public static class MinimumAge
         order is { Origin: OperationOrigin.Schedule, IsScheduledCheck: false, Work: WorkKind.Check or WorkKind.Install }
         && UpdateSourceKind.Of(order.Source).IsFoundByCheck;
 
-    /// <summary>Limits an order to the items that are due. An item whose version is unknown has no age, so it is never due.</summary>
+    /// <summary>Limits an order to the items that are due. An application whose version is unknown waits for the deadline.</summary>
     public static Outcome<PatchOrder> Limit(PatchOrder order, PatchState? known, int? days, DateTimeOffset now)
     {
         if (days is null or 0)
@@ -83,14 +83,42 @@ public static class MinimumAge
             return items.Any(item => !item.Held && FindDue(item, days.Value) > now) ? tooNew : order;
         }
 
-        string[] names = [.. items.Where(item => FindDue(item, days.Value) <= now).Select(item => item.Name).Where(JobExclusions.CanName)];
-        if (names is [])
+        var installsUnknown = UpdateSourceKind.Of(order.Source).InstallsUnknownVersions;
+        string[] names = [.. items.Where(IsDue).Select(item => item.Name).Where(JobExclusions.CanName)];
+        return names is [] ? tooNew : order with { Only = names, Packages = null };
+
+        bool IsDue(ApplicationSeen item) =>
+            FindDue(item, days.Value) <= now || (installsUnknown && FindDeadline(item, days.Value) <= now);
+    }
+
+    /// <summary>
+    /// Refuses a scheduled installation if a forge has named another version since the last check, because an update command always
+    /// installs the newest one.
+    /// </summary>
+    public static Refusal? RefuseUnseenVersion(
+        OperationRecord operation, IReadOnlyList<ApplicationOrder>? orders, PatchState? known, int? days)
+    {
+        if (days is null or 0 || operation is not { Origin: OperationOrigin.Schedule, Work: WorkKind.Install })
         {
-            var isStarved = UpdateSourceKind.Of(order.Source).InstallsUnknownVersions
-                && items.Any(item => item is { State: ApplicationState.Unknown, Held: false, WasNewer: false });
-            return isStarved ? new Refusal(UnknownCode, "An application's newest version is unknown, so it has no age.") : tooNew;
+            return null;
         }
 
-        return order with { Only = names, Packages = null };
+        var wanted = (known?.Applications ?? []).Where(item => !item.Held && operation.Only?.Contains(item.Name) is not false);
+        foreach (var item in wanted.Where(item => FindDeadline(item, days.Value) > operation.CreatedAt))
+        {
+            var order = orders?.FirstOrDefault(order => $"{operation.Source}:{order.Name}" == item.Name);
+            if (order?.Newest?.All(newest => newest.Version != item.Newest) is true)
+            {
+                return new(RefusalCode, $"A new version of {order.Name} has appeared since the last check, so it has to wait.");
+            }
+        }
+
+        return null;
     }
+
+    private static bool IsNewer(ApplicationSeen? item) => item is { State: ApplicationState.Newer } or { WasNewer: true };
+
+    private static bool HasUnknownVersion(ApplicationSeen item) => item is { State: ApplicationState.Unknown, LeftAlone: null };
+
+    private static DateTimeOffset? FindDeadline(ApplicationSeen item, int days) => item.NewerSince?.AddDays(DeadlineFactor * days);
 }

@@ -98,7 +98,7 @@ public static class FacetStates
     {
         FacetState.NotApplicable => "does not apply",
         FacetState.Off => "switched off",
-        FacetState.Fine => "fine",
+        FacetState.Fine => "up to date",
         FacetState.Unknown => "not checked",
         FacetState.NeedsWork => "needs attention",
         FacetState.Urgent => "urgent",

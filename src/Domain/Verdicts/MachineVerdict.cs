@@ -107,7 +107,7 @@ public static class MachineVerdict
         if (facts.RebootRequired is true)
         {
             var why = facts.RebootReason ?? "an update requires it";
-            return new(FacetState.NeedsWork, FacetCode.RestartNeeded, "restart needed", $"It needs a reboot: {why}.");
+            return new(FacetState.NeedsWork, FacetCode.RestartNeeded, "reboot required", $"It needs a reboot: {why}.");
         }
 
         if (facts.OldCode is { } old && old.Services.Count + old.Others.Count > 0)
@@ -141,7 +141,7 @@ public static class MachineVerdict
         if (old.Services is not [])
         {
             sentences.Add($"These services still use outdated libraries: {Some(old.Services)}.");
-            sentences.Add(isHost ? "Reboot the host, or restart them by hand." : CureOf(old.Services));
+            sentences.Add(isHost ? "Reboot the node, or restart them by hand." : CureOf(old.Services));
         }
 
         if (old.Others is not [])

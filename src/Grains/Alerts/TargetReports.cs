@@ -32,7 +32,10 @@ internal sealed class TargetReports(IGrainFactory grains, IReadOnlyList<Notifica
         var named = nights.SelectMany(night => night.Runs).SelectMany(run => run.Targets).Select(target => target.Id).ToHashSet();
         var coversAll = rules.Any(rule => rule is { Clusters: null or [], Groups: null or [] });
         var results = await grains.ReadResults(Sight.All, row => coversAll || named.Contains(row.Id));
-        return new(nights, Limit(planned), results, TimeSpan.FromSeconds(2 * waitSeconds));
+
+        // Even without a wait, the alert of a night's last failure only arrives with the next search.
+        var grace = TimeSpan.FromSeconds(Math.Max(2 * waitSeconds, NotificationRule.UsualWaitSeconds));
+        return new(nights, Limit(planned), results, grace);
     }
 
     /// <summary>Builds a digest of the time since the previous one.</summary>

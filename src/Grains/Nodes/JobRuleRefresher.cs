@@ -1,6 +1,9 @@
 using Microsoft.Extensions.Logging;
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Nodes;
+using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;
 
 namespace NannyOrleans.Grains.Nodes;
@@ -71,7 +74,10 @@ internal sealed class JobRuleRefresher(
     {
         if (entry.Job.Target is null)
         {
-            return null;
+            // The search covers other clusters too, because the policy of a VM also applies to the agent inside it.
+            var task = entry.Operation;
+            var machines = task.Work.ChangesMachine() ? await grains.Find(task.Target, Sight.All) : [];
+            return machines is [var machine] ? machine.RefuseByPolicy(task.Work, task.Origin) : null;
         }
 
         var found = await grains.GetCluster(store.Key.Cluster).Find(entry.Operation.Target, machines: null);

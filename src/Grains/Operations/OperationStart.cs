@@ -353,6 +353,13 @@ public static class OperationStart
             return ordered;
         }
 
+        var known = (target.Guest?.Updates ?? target.Node.Updates).Of(entry.Operation.Source);
+        var applications = (ordered.Value.Job as PatchJob)?.Applications;
+        if (MinimumAge.RefuseUnseenVersion(entry.Operation, applications, known, guestSettings.MinimumAgeDays) is { } tooNew)
+        {
+            return tooNew;
+        }
+
         var withCommands = UpdateCommands.Apply(ordered.Value, guestSettings);
         if (withCommands.IsRefused)
         {

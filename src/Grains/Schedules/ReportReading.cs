@@ -12,6 +12,7 @@ public static class ReportReading
 {
     private const int MaxDown = 500;
     private const int MaxRunsOfSchedule = 40;
+    private const int MaxRunsSinceMiss = 3;
 
     /// <summary>Reads the recent runs of the schedules that change machines, including those that wait for approval.</summary>
     public static async Task<(Schedule Schedule, RunSummary Run)[]> ReadRecentRuns(
@@ -48,10 +49,26 @@ public static class ReportReading
             return new(book, new([]), [], now);
         }
 
-        var namesClusters = book.Schedules.Any(schedule => schedule.Clusters is not [])
+        IEnumerable<Schedule> ofNodes = rows.Any(row => row is HostRow && ScheduleOutlook.HasWork(row)) ? book.Schedules : [];
+        var offers = (await Portions.Ask(ofNodes, grains.ReadCatchUp)).OfType<CatchUpOffer>().ToArray();
+        var namesClusters = offers is not [] || book.Schedules.Any(schedule => schedule.Clusters is not [])
             || book.Freezes.Any(freeze => freeze.Clusters is not []);
         var clusters = namesClusters && rows.Any(row => row is HostRow) ? await grains.ReadClusters(sight) : [];
-        return new(book, await grains.ReadGroups(), clusters, now);
+        return new(book, await grains.ReadGroups(), clusters, now) { Offers = offers };
+    }
+
+    /// <summary>Reads the extra window that a schedule offers for a missed rolling update; null if there is none.</summary>
+    public static async Task<CatchUpOffer?> ReadCatchUp(this IGrainFactory grains, Schedule schedule)
+    {
+        if (schedule is not { Enabled: true, Campaign: not null })
+        {
+            return null;
+        }
+
+        var runs = grains.RunsOf(schedule);
+        var ended = (await runs.Runs(MaxRunsSinceMiss)).Where(run => run.EndedAt is not null);
+        var past = await Portions.Ask(ended, run => runs.Find(run.Id));
+        return CatchUp.FindOffer(past.OfType<ScheduleRun>(), schedule);
     }
 
     /// <summary>Sets <see cref="AgentRow.Scheduled"/> in each row that is only waiting for a window.</summary>

@@ -263,10 +263,11 @@ public sealed class BackupRetentionTests : IDisposable
     [Theory]
     [InlineData(6, 1)]
     [InlineData(9, 2)]
-    public async Task A_nightly_run_uses_the_backup_of_the_last_week(int daysOld, int backups)
+    [InlineData(6, 2, 0)]
+    public async Task A_nightly_run_uses_the_backup_of_the_last_week(int daysOld, int backups, int? backupHours = null)
     {
         var now = host.Clock.GetUtcNow();
-        var weekly = new ProtectionOrder(Backup, "admin");
+        var weekly = new ProtectionOrder(Backup with { BackupHours = backupHours }, "admin");
         host.Files.Write("now", $"{now.AddDays(-daysOld).ToUnixTimeSeconds()}");
         await host.Save(weekly, 1);
         host.Files.Write("now", $"{now.ToUnixTimeSeconds()}");

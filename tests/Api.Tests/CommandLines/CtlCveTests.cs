@@ -60,8 +60,9 @@ public sealed class CtlCveTests
         var commands = new FixCommands([.. rows, new(new() { ["id"] = "a-qemu-5", ["name"] = "app", ["vm_agent"] = "B" })]);
 
         Assert.Equal(
-            @"nannyctl install web a-lxc-2 a-lxc-3 a-lxc-4 app --only libstdc++6 --only 'it'\''s'",
+            @"nannyctl install web a-lxc-2 a-lxc-3 a-lxc-4 app --only libstdc++6 --only 'it'\''s' --restart-services",
             commands.Install(machines, ["libstdc++6", "it's"]));
+        Assert.EndsWith("--only libc6", commands.Install([Of("A", "pve1") with { IsHost = true }], ["libc6"]), StringComparison.Ordinal);
 
         static MachineName Of(string id, string name) => new(id, name, Cluster: default, IsHost: false);
     }

@@ -43,6 +43,20 @@ public sealed class NeedsTests
         Template = false,
     };
 
+    [Theory]
+    [InlineData(0, 0, "Nothing needs attention")]
+    [InlineData(0, 2, "2 machines have not been checked")]
+    [InlineData(1, 2, "1 machine needs updates or a reboot that no schedule covers")]
+    public void The_headline_names_what_is_open_or_unknown_and_a_mute_hides_no_outage(int unscheduled, int notChecked, string headline)
+    {
+        var pending = new PendingWork(new Dictionary<string, ScheduledWork>(), unscheduled, notChecked, IsPartial: false);
+        var view = new AttentionView([], 0, 0, new(Sunday, null), null) { Pending = pending };
+        var muted = new Alert(AlertKind.PatchFailed, AlertLevel.Error, "key", "text", "/") { Muted = "known" };
+
+        Assert.Equal(headline, view.Headline);
+        Assert.Equal("shop is down", (view with { Items = [new(NeedRank.Unhealthy, "shop", "cause", null) { Alert = muted }] }).Headline);
+    }
+
     [Fact]
     public void A_long_pause_and_a_stopped_schedule_need_a_person_and_lead_to_their_pages()
     {

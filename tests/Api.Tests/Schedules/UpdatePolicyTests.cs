@@ -21,6 +21,9 @@ public sealed class UpdatePolicyTests
 
         Assert.True((await fleet.Admin.Get("/api/agents/lab")).Text("update_policy") is "ignored", applied);
         Assert.Contains("lab is ignored", await fleet.Ctl("install", "lab", "--yes"));
+        Assert.Contains("lab is ignored", await fleet.Ctl("reboot", "lab", "--yes"));
+        Assert.Contains("No schedule has run yet", await fleet.Ctl("report"));
+        Assert.Contains("not checked (1 ignored)", (await fleet.Admin.Get("/api/compliance?format=html")).Is(200).Body);
         Assert.Equal(1, (await fleet.Admin.Get("/api/summary")).Json.GetProperty("tally").GetProperty("ignored").GetInt32());
         Assert.Contains("lab", (await fleet.Admin.Get("/api/compliance")).Is(200).Body);
     }

@@ -184,7 +184,7 @@ public sealed class FindingRecordTests
 
     [Theory]
     [InlineData(FindingState.Fixable, "*", "Release the hold and install version 3.0.9-1")]
-    [InlineData(FindingState.OldCode, "*", "The fix is installed. Reboot the services")]
+    [InlineData(FindingState.OldCode, "*", "The fix is installed. Restart the services")]
     [InlineData(FindingState.LeftOver, "*", "It is from an earlier release and gets no updates. Remove or replace it")]
     [InlineData(FindingState.NoFix, "mc", null)]
     public void A_finding_says_what_closes_it(FindingState state, string held, string? cure)
@@ -203,7 +203,7 @@ public sealed class FindingRecordTests
         ];
         Assert.Equal(
             "Install version 3.0.9-1 on web, wiki. Release the hold and install version 3.0.9-1 on shop. "
-            + "The fix is installed. Reboot the services on db. It is open",
+            + "The fix is installed. Restart the services on db. It is open",
             Assert.Single(ExploitedAlerts.Find(machines, [], [], Some.Noon)).Text.Split("exploited. ")[1]);
 
         static WatchedFindings Named(string name, FindingState state) =>

@@ -46,8 +46,8 @@ public sealed class RevertTests
         var update = Update(new() { Failed = Down, Repair = repair, NoRollback = "a rollback would discard the data" });
 
         Assert.Equal(
-            "Worse after the update: nginx.service failed: exit-code. Restarting nginx did not help. Reverting libssl did not help. "
-            + "Not rolled back: a rollback would discard the data.",
+            "Health checks failed after the update: nginx.service failed: exit-code. Restarting nginx did not help. "
+            + "Reverting libssl did not help. Not rolled back: a rollback would discard the data.",
             update.Failure!.Message);
         Assert.True(ledger.Watch is { IsWorse: true, IsRepairDue: false });
     }

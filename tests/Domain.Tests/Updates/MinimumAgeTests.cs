@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
@@ -50,8 +51,27 @@ public sealed class MinimumAgeTests
     }
 
     [Fact]
-    public void An_unknown_version_is_reported_rather_than_awaited_forever() =>
-        Assert.Equal(MinimumAge.UnknownCode, MinimumAge.Limit(Order, Know([new("app", ApplicationState.Unknown)]), Days, Start).Refusal?.Code);
+    public void An_unknown_version_waits_for_the_deadline_and_starts_its_own_wait_once_it_is_known()
+    {
+        var unknown = new ApplicationSeen("app", ApplicationState.Unknown) { Installed = "1" };
+        var item = MinimumAge.AddDates(unknown, MinimumAge.AddDates(unknown, null, Start), Start.AddDays(5));
+
+        Assert.Equal(MinimumAge.RefusalCode, MinimumAge.Limit(Order, Know(item), Days, Start.AddDays(8)).Refusal?.Code);
+        Assert.Equal(["app"], MinimumAge.Limit(Order, Know(item), Days, Start.AddDays(9)).Value!.Only!);
+        Assert.Equal(Start.AddDays(11), MinimumAge.FindDue(MinimumAge.AddDates(CreateNewer("app", "2"), item, Start.AddDays(8)), Days));
+    }
+
+    [Theory]
+    [InlineData("2", 3, null)]
+    [InlineData("3", 3, MinimumAge.RefusalCode)]
+    [InlineData("3", 9, null)] // the deadline
+    public void A_version_that_appeared_after_the_last_check_has_to_wait(string atForge, int day, string? code)
+    {
+        var known = Know(MinimumAge.AddDates(CreateNewer("application:app", "2"), null, Start));
+        var entry = Order.At(Some.Id(1), Some.Cluster, new(Some.Pve1, new(100), "web", default), Some.Script, Start.AddDays(day));
+
+        Assert.Equal(code, MinimumAge.RefuseUnseenVersion(entry.Operation, [new("app") { Newest = [new(atForge)] }], known, Days)?.Code);
+    }
 
     [Theory]
     [InlineData("https://github.com/pi-hole/pi-hole", null, "https://github.com/pi-hole/pi-hole/releases")]

@@ -67,6 +67,7 @@ public sealed class SettingsCoverageTests
             PaidSupportUntil = new(2030, 4, 30),
             PaidSupportFor = "Ubuntu 20.04",
             UpdateImage = true,
+            Policy = UpdatePolicy.Ignored,
         };
 
         var inherited = Annotation.Join(null, said);

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Notifications;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Silo.Notifications;
 
 namespace NannyOrleans.Silo.Tests.Notifications;
@@ -37,10 +38,13 @@ public sealed class WebRequestTests
     {
         var body = (await BodyOf(Target("webhook"), Quorum)).AsObject();
 
-        Assert.Equal(["id", "severity", "title", "text", "link", "alerts", "server", "since"], body.Select(field => field.Key));
+        Assert.Equal(["id", "severity", "title", "text", "link", "alerts", "server", "since", "report"], body.Select(field => field.Key));
         Assert.Equal(("lab has no quorum", "error", "patches"), ($"{body["title"]}", $"{body["severity"]}", $"{body["server"]}"));
         Assert.StartsWith("lab has no quorum\nRun pvecm status", $"{body["text"]}");
         Assert.Equal(Noon, (DateTimeOffset)body["since"]!);
+        var ofRun = Quorum with { Report = new("web is down", Noon, "/", [new(ReportTopic.Down, "web", "Port 80 is closed.")]) };
+        var line = (await BodyOf(Target("webhook"), ofRun))["report"]!["lines"]![0]!;
+        Assert.Equal("down web Port 80 is closed.", $"{line["topic"]} {line["machines"]} {line["text"]}");
         Assert.DoesNotMatch("lab|quorum", (await BodyOf(Target("webhook"), Quorum with { Form = MessageForm.Plain })).ToJsonString());
     }
 

@@ -44,7 +44,7 @@ internal static class Moods
         [.. facets.All.Where(named => named.Name is not nameof(Facets.Vulnerabilities) || IsJudged(named.Facet))];
 
     /// <summary>The state of a facet, as a person reads it.</summary>
-    public static string WordOf(Facet facet) => IsNotCovered(facet) ? "Not covered" : WordOf(facet.State);
+    public static string WordOf(Facet facet) => IsNotCovered(facet) ? "Unsupported" : WordOf(facet.State);
 
     /// <summary>True for a facet that nothing can be known of from here.</summary>
     public static bool IsNotCovered(Facet facet) =>

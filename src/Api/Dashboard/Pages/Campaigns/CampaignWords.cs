@@ -96,7 +96,7 @@ internal static partial class CampaignWords
         [
             what,
             order.SecurityOnly ? "only security updates" : null,
-            order.Reboot is RebootPolicy.Never ? "no reboots" : $"restart {Of(order.Reboot).Replace('-', ' ')}",
+            order.Reboot is RebootPolicy.Never ? "no reboots" : $"reboot {Of(order.Reboot).Replace('-', ' ')}",
             order.ApproveReboots ? "ask before each reboot" : null,
             order.OnFailure is FailurePolicy.Stop ? "halt if a node fails" : "skip a node that fails",
         ];
@@ -217,7 +217,7 @@ internal static partial class CampaignWords
         NodeStep.Preflight => "checking",
         NodeStep.PatchGuests => "updating guests",
         NodeStep.Patch => "updating",
-        NodeStep.Assess => "restart needed?",
+        NodeStep.Assess => "reboot required?",
         NodeStep.Approval => "waiting for approval",
         NodeStep.Ready or NodeStep.LastLook => "checking before the reboot",
         NodeStep.CephFlagsOn => "preparing Ceph",

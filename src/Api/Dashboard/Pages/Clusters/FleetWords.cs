@@ -93,7 +93,7 @@ internal static class FleetWords
         if (Total(counts) is 0 && tally.All > tally.Hosts)
         {
             var wasSearched = tally.All - tally.Hosts > tally.NotCovered;
-            var detail = Counted(tally.NotCovered, "guest not covered", "guests not covered");
+            var detail = Counted(tally.NotCovered, "unsupported guest", "unsupported guests");
             return facet with { Figure = wasSearched ? "None to check" : "Not checked", Detail = detail };
         }
 

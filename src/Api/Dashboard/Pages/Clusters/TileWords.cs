@@ -43,7 +43,7 @@ internal static class TileWords
             _ when MachineState.IsWaiting(row) && facets.Packages.NeedsWork => Show.Count(row.PendingUpdates ?? 0, "update"),
             FacetCode.Exploited => "Exploited vulnerability",
             _ when name is nameof(Facets.Vulnerabilities) => Wording.Capital(FindingWords.CauseOf(worst)),
-            FacetCode.NotCovered => $"Not covered: {worst.Summary}",
+            FacetCode.NotCovered => $"Unsupported: {worst.Summary}",
             FacetCode.ReleaseEnded when row.Release is { } release => $"{release} has ended",
             FacetCode.NotChecked => WhyNotChecked(row, name),
             _ => Wording.Capital(worst.Summary.Replace(" for security", " security", StringComparison.Ordinal)),
