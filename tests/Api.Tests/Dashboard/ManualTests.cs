@@ -78,6 +78,32 @@ public sealed partial class ManualTests
         Assert.Empty(places.Where(place => !Exists(place)).ToArray());
     }
 
+    [Fact]
+    public void Each_released_address_still_has_its_place()
+    {
+        var released = File.ReadAllLines(Path.Combine(BuiltProgram.Repository, "tests", "Golden", "help", "0.1.0-05759771.txt"));
+
+        Assert.NotEmpty(released);
+        Assert.Empty(released.Where(address => !Exists(address)).ToArray());
+    }
+
+    [Theory]
+    [InlineData("email", "Alerts and notifications: Send notifications by email or chat")]
+    [InlineData("2FA", "Users and tokens: Password and two-factor authentication (2FA)")]
+    [InlineData("PBS", "Snapshots, backups and rollbacks: Your backup jobs and Proxmox Backup Server (PBS)")]
+    [InlineData("timezone", "Dates, times and time zones: Time zone")]
+    [InlineData("uninstall", "Maintain the server: Uninstall")]
+    [InlineData("reboot", "Reboots and service restarts: Reboot a guest or another machine")]
+    [InlineData("single node", "Update Proxmox VE hosts: Update a single node")]
+    [InlineData("exclude container", "Recipes: Exclude a container or VM")]
+    [InlineData("security updates daily", "Recipes: Install security updates daily")]
+    public void The_words_that_administrators_type_find_their_section_among_the_first_three(string query, string section)
+    {
+        var found = ManualEndpoints.Search.Find(query).Take(3).Select(hit => $"{hit.Page}: {hit.Heading}");
+
+        Assert.Contains(section, found);
+    }
+
     [Theory]
     [InlineData("probe-failed")]
     [InlineData("clock")]

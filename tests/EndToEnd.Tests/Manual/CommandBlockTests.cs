@@ -21,7 +21,8 @@ public sealed partial class CommandBlockTests
             .TakeWhile(line => !line.StartsWith('#')).Select(line => IndexLine().Match(line).Groups["page"].Value)
             .Where(page => page is not "").ToArray();
         Assert.NotEmpty(jobs);
-        return [.. jobs.Prepend("first-hour.md").Where(page => CommandBlock.Of(Read(page)).Exists(block => block.IsRun))];
+        string[] pages = ["first-hour.md", .. jobs, "reference/scripts.md"];
+        return [.. pages.Where(page => CommandBlock.Of(Read(page)).Exists(block => block.IsRun))];
     }
 
     [Theory]

@@ -9,9 +9,9 @@ internal static class ManualEndpoints
 {
     // Plain text of less than 1 MB, kept from the first search on. Pages are read again each time.
     private static readonly Lazy<ManualSearch> LazySearch =
-        new(() => new([.. ManualFiles.Pages.Where(file => file is not ManualFiles.IndexFile).SelectMany(SectionsOf)]));
+        new(() => new([.. ManualFiles.Pages.Except([ManualFiles.IndexFile, "UPGRADING.md"]).SelectMany(SectionsOf)]));
 
-    /// <summary>The search over all pages but the index.</summary>
+    /// <summary>The search over all pages but the index and the upgrade notes.</summary>
     public static ManualSearch Search => LazySearch.Value;
 
     public static void MapManual(this IEndpointRouteBuilder routes) =>

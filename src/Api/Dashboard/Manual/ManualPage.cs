@@ -111,6 +111,13 @@ internal sealed class ManualPage
                 var text = new ContainerInline().AppendChild(new LiteralInline(block.Lines.ToString()));
                 parent.Insert(place, new ParagraphBlock { Inline = text });
             }
+            else if (block.Lines.ToString().Trim().Split(' ') is ["<!--", "anchor:", var anchor, "-->"])
+            {
+                // A renamed heading keeps its released address this way.
+                var target = new ParagraphBlock();
+                target.GetAttributes().Id = anchor;
+                parent.Insert(place, target);
+            }
         }
 
         foreach (var tag in document.Descendants<HtmlInline>().ToArray())
@@ -185,7 +192,7 @@ internal sealed class ManualPage
         TableRow { IsHeader: true } => [],
         TableRow row => [new(string.Join(" · ", row.Select(TextOf)), TextOf(row[0]), PlaceOf(row))],
         ContainerBlock container => container.SelectMany(PassagesOf),
-        CodeBlock or ParagraphBlock => [new(TextOf(block), Name: null, Address: null)],
+        CodeBlock or ParagraphBlock { Inline: not null } => [new(TextOf(block), Name: null, Address: null)],
         _ => [],
     };
 

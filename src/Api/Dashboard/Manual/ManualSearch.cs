@@ -21,15 +21,12 @@ internal sealed partial class ManualSearch(IReadOnlyList<ManualSection> sections
     private const double PageWeight = 0.7;
     private const double TogetherWeight = 0.7;
 
-    // The reference has hundreds of short entries. They would push the page of a job out of sight.
-    private const double ReferenceShare = 0.4;
-
     private static readonly string[] Endings = ["ing", "ed", "es", "s", "e"];
 
     private static readonly string[] Fillers =
         ["a", "an", "and", "are", "can", "do", "does", "for", "how", "i", "in", "is", "it", "my", "of", "on", "the", "to", "what", "why"];
 
-    /// <summary>The sections with most of the query's words, best first. An entry whose name is the query comes before all.</summary>
+    /// <summary>Finds the sections with most of the query's words: an entry of that name, then the guide, then the reference.</summary>
     public IReadOnlyList<ManualHit> Find(string query)
     {
         var typed = Bounded(query);
@@ -48,6 +45,7 @@ internal sealed partial class ManualSearch(IReadOnlyList<ManualSection> sections
             .Where(found => CountFound(found.Weights) == mostFound)
             .OrderByDescending(found => found.Section.Heading == typed)
             .ThenByDescending(found => NameRank(found.Section, words))
+            .ThenByDescending(found => IsOfGuide(found.Section))
             .ThenByDescending(found => found.Weights.Zip(rarities, (weight, rarity) => weight * rarity).Sum());
         return [.. best.Take(MostHits).Select(found => Hit(found.Section, words, stems))];
     }
@@ -92,9 +90,12 @@ internal sealed partial class ManualSearch(IReadOnlyList<ManualSection> sections
             weight += PageWeight;
         }
 
-        var isReference = section.Address.StartsWith($"{ManualFiles.Root}/reference/", StringComparison.Ordinal);
-        return isReference ? weight * ReferenceShare : weight;
+        return weight;
     }
+
+    // The reference has hundreds of short entries, which would push the guide out of sight.
+    private static bool IsOfGuide(ManualSection section) =>
+        !section.Address.StartsWith($"{ManualFiles.Root}/reference/", StringComparison.Ordinal);
 
     private static int CountFound(double[] weights) => weights.Count(weight => weight > 0);
 
