@@ -72,7 +72,7 @@ public static class SiloSetup
         DbDataSource storage = database is null ? GrainsOnSqlite(builder.Services, options) : database;
         if (database is not null)
         {
-            builder.Services.AddHostedService(_ => new JoinCheck(database, AddressOf(options)));
+            builder.Services.AddHostedService(_ => new JoinCheck(database, AddressOf(options), ClusterName));
         }
 
         AddTakeover(builder.Services, options); // after the tables' migration, and before the silo joins

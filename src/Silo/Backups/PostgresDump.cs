@@ -55,7 +55,16 @@ internal static class PostgresDump
     private static async Task<NpgsqlConnectionStringBuilder> FindPrimary(SiloOptions options)
     {
         await using var database = PostgresDatabase.Open(options);
-        await using var connection = await database.OpenConnectionAsync();
+        await using var connection = database.CreateConnection();
+        try
+        {
+            await connection.OpenAsync();
+        }
+        catch (NpgsqlException failure)
+        {
+            throw new CannotStartException($"Connecting to PostgreSQL failed: {failure.GetBaseException().Message}", failure);
+        }
+
         await using var user = new NpgsqlCommand("SELECT session_user::text", connection);
         return new(options.Postgres)
         {

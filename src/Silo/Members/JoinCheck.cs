@@ -4,18 +4,19 @@ using Npgsql;
 namespace NannyOrleans.Silo.Members;
 
 /// <summary>Refuses to join silos on other machines by a loopback address. They would declare each other dead.</summary>
-internal sealed class JoinCheck(NpgsqlDataSource database, IPAddress own) : IHostedService
+internal sealed class JoinCheck(NpgsqlDataSource database, IPAddress own, string clusterId) : IHostedService
 {
     // An active silo (3) renews its row every 10 seconds.
     private const string Others = """
         SELECT HostName, Address FROM OrleansMembership
-        WHERE Status = 3 AND IAmAliveTime > now() - interval '30 seconds' AND HostName <> $1
+        WHERE Status = 3 AND IAmAliveTime > now() - interval '30 seconds' AND HostName <> $1 AND DeploymentId = $2
         """;
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await using var command = database.CreateCommand(Others);
         command.Parameters.Add(new() { Value = Dns.GetHostName() });
+        command.Parameters.Add(new() { Value = clusterId });
         await using var rows = await command.ExecuteReaderAsync(cancellationToken);
         while (await rows.ReadAsync(cancellationToken))
         {

@@ -9,7 +9,10 @@ public sealed partial class ReleasedDataTests
 
     /// <summary>They take <c>--output</c> and have no list of their own. A download ends with the list of <c>advisories</c>.</summary>
     private static readonly string[] WithoutList =
-        ["nannyctl probe", "nannyctl accept", "nannyctl advisories download", "nannyctl coverage", "nannyctl coverage show"];
+    [
+        "nannyctl probe", "nannyctl accept", "nannyctl advisories download", "nannyctl coverage", "nannyctl coverage show",
+        "nannyctl report",
+    ];
 
     [Fact]
     public async Task Each_csv_begins_with_the_columns_that_it_had()

@@ -91,7 +91,7 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
             }
         }
 
-        // A wrong answer of a release is listed with both its old and its corrected value, so that neither can change unnoticed.
+        // A wrong or reworded answer of a release is listed with both its old and its new value, so that neither can change unnoticed.
         var corrections = Path.Combine(RestoredRelease.FolderOf(release), "corrected.txt");
         var corrected = File.Exists(corrections) ? await File.ReadAllLinesAsync(corrections) : [];
         var unexpected = lost.Except(corrected).Concat(corrected.Except(lost).Select(line => $"Not corrected: {line}")).ToArray();

@@ -34,8 +34,10 @@ public sealed class SecureConnectionTests : IDisposable
         var options = new SiloOptions { DataDirectory = data.Path, Postgres = $"{server.ConnectionString("postgres")};SSL Mode={mode}" };
         var refused = await Assert.ThrowsAsync<CannotStartException>(() => PostgresDump.Write(options, data.PathOf("dump")));
 
-        // Nobody here trusts it. Without roots to check against, pg_dump would not even look.
-        Assert.Contains("certificate verify failed", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("certificate", refused.Message, StringComparison.Ordinal);
+        var trusting = new SiloOptions { DataDirectory = data.Path, Postgres = $"{options.Postgres};Root Certificate={files}/server.crt" };
+        await PostgresDump.Write(trusting, data.PathOf("trusted"));
+        Assert.NotEqual(0, new FileInfo(data.PathOf("trusted")).Length);
 
         // By the server itself, whose they have to be.
         async Task Write(string name, string text)

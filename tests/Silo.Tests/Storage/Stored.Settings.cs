@@ -36,6 +36,7 @@ internal static partial class Stored
         ["delivery"] = new Delivery
         {
             Cursor = 4,
+            ReportedNight = Running.Id,
             Gathered =
             [
                 new(Whole.CreatedAt, Whole.CreatedAt, [new("load", AlertLevel.Warning, "key", "text", "/") { Cluster = Cluster }]),

@@ -300,6 +300,7 @@ internal static partial class Stored
             Agent = Agent,
             Hostname = "pve1.lan",
             Epoch = 7,
+            RevokedAt = Noon,
             Outbox =
             [
                 new(new PatchGuest(Running.Id, 3600, new(100), PatchMode.Apply, ["nginx"], Running.Script!), Running, JobOutcome.Running,
@@ -389,6 +390,7 @@ internal static partial class Stored
             Versions = ["mc=1"],
             ApprovedBy = "boss",
             Source = "app",
+            Repositories = new Dictionary<string, string> { ["wiki"] = "https://example.org/wiki" },
             CheckedWith = "commands",
             Origin = OperationOrigin.Schedule,
             IsScheduledCheck = true,
