@@ -411,7 +411,7 @@ warn_of_services_left() {
         END {
             for (i = 1; i <= count; i++) {
                 more = many[reasons[i]] > 20 ? " and " (many[reasons[i]] - 20) " more" : ""
-                print "These still run old code, since " reasons[i] ": " names[reasons[i]] more ". " cure[reasons[i]]
+                print "These still use outdated libraries, since " reasons[i] ": " names[reasons[i]] more ". " cure[reasons[i]]
             }
         }' "$notes.left" >"$notes.sentences"
     while IFS= read -r sentence; do warn "$sentence"; done <"$notes.sentences"
@@ -618,7 +618,7 @@ choose_unit() {
         verdict='This update is not the cause.'
         if was_listed checked; then blame=broken verdict='The same check passed before this update.'; fi
         [ -e "$notes.checked" ] || verdict='Nothing was installed.'
-        fail_service "$service would not start again, so it was not stopped and still runs old code. \"$check\" says: $(last_words). \
+        fail_service "$service would not start again, so it was not stopped and still uses outdated libraries. \"$check\" says: $(last_words). \
 $verdict Correct that, and restart it." "$blame"
         return
     fi
@@ -721,7 +721,7 @@ fail_unit() {
     if [ "$exit_code" = 124 ] && [ "$unit_restarts" = 0 ] && [ "$unit_state" != failed ]; then
         verdict="It is still $unit_state after $restart_timeout seconds. "
     elif ! became_old; then
-        verdict='It ran old code before this run. '
+        verdict='It used outdated libraries before this run. '
     elif ! was_listed checked && settings_have_changed; then
         verdict="$changed_setting was changed while it ran, before this update. "
     elif [ "$unit_state" != unknown ]; then

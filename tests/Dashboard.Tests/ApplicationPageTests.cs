@@ -84,7 +84,7 @@ public sealed class ApplicationPageTests
         await Button("Install updates…").ClickAsync();
         await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("Watch only: attic");
         await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("shop gets 1 package and 1 image");
-        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("1 machine has no way back");
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("1 machine has no restore point");
         await DashboardPageTests.Inspect(tab, "install-all", Look.DarkPhone, Look.Light);
         await tab.Become(Look.Light);
 

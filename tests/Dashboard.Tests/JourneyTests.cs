@@ -124,6 +124,7 @@ public sealed class JourneyTests(Installation installation)
         var changelog = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Changelog" });
         await updates.GetByRole(AriaRole.Button, new() { Name = "Changelog of lab-web" }).ClickAsync();
         await Expect(changelog).ToContainTextAsync("No changelog of lab-web could be read");
+        await tab.Page.GetByRole(AriaRole.Dialog).GetByText("Close", new() { Exact = true }).ClickAsync();
         await installation.Lab.Inside(vmid, "sh", "-c", """
             mkdir -p /srv/changes/l/lab-tls && printf 'lab-tls (%s) stable; urgency=high\n\n  * %s\n\n' \
                 3.0.13 'Closes <b>a hole</b>' 0.9 'First release' >/srv/changes/l/lab-tls/lab-tls_3.0.13

@@ -69,7 +69,7 @@ public sealed class OverviewPageTests
         await Inspect(tab, "alerts");
 
         // Each count leads to its machines.
-        foreach (var (count, machine) in new[] { ("1 urgent", "wiki"), ("1 of them not covered", "homeassistant") })
+        foreach (var (count, machine) in new[] { ("1 urgent", "wiki"), ("1 unsupported", "homeassistant") })
         {
             await tab.Visit("/");
             await Click(page, AriaRole.Link, count);

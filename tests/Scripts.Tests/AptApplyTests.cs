@@ -108,7 +108,7 @@ public sealed class AptApplyTests
 
     [Theory]
     [InlineData("true", "of the package")]
-    [InlineData("echo lab-web lab-web/answer string of a user | debconf-set-selections", "of a person")]
+    [InlineData("echo lab-web lab-web/answer string of a person | debconf-set-selections", "of a person")]
     public async Task What_a_package_asks_is_answered_as_always_though_nobody_asks_ahead(string answer, string expected)
     {
         await using var machine = await DebianMachine.Start();

@@ -9,7 +9,7 @@ public sealed class AptLeftoverTests
     public async Task What_was_installed_leaves_the_cache_and_other_files_stay()
     {
         await using var machine = await Downloading(new Package("lab-web", "1:2.0~rc1+b1"));
-        machine.Write($"{Cache}/lab-web_1.0_all.deb", "kept by a user");
+        machine.Write($"{Cache}/lab-web_1.0_all.deb", "kept by a person");
 
         (await machine.Patch()).Succeeded();
 

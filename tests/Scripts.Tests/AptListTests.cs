@@ -9,7 +9,7 @@ namespace NannyOrleans.Scripts.Tests;
 public sealed class AptListTests
 {
     private const string Team = "Team <team@lists.debian.org>";
-    private const string Person = "A User <person@example.org>";
+    private const string Person = "A Person <person@example.org>";
     private const string KernelTeam = "Debian Kernel Team <debian-kernel@lists.debian.org>";
     private const string Proxmox = "Proxmox Support Team <support@example.org>";
 

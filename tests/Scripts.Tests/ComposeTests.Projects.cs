@@ -210,7 +210,7 @@ public sealed partial class ComposeTests
 
         Assert.Null(Code(document));
         Assert.Equal(starts, Starts());
-        Assert.Contains("Reboot it yourself.", $"{document["warnings"]}");
+        Assert.Contains("Restart it yourself.", $"{document["warnings"]}");
     }
 
     [Fact]

@@ -99,8 +99,8 @@ public sealed class ServiceKindTests
         var run = await machine.PatchWith(After);
 
         Assert.Equal((0, "app cron"), (run.ExitCode, run["services_restarted"]));
-        Assert.Contains("that a reboot may not bring back: keeper.", run["warnings"], StringComparison.Ordinal);
-        Assert.Contains("ran in app before its reboot, and do not run now: convert.", run["warnings"], StringComparison.Ordinal);
+        Assert.Contains("that a restart may not bring back: keeper.", run["warnings"], StringComparison.Ordinal);
+        Assert.Contains("ran in app before its restart, and do not run now: convert.", run["warnings"], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class ServiceKindTests
         var run = await machine.PatchWith(After);
 
         Assert.Equal((0, "slow"), (run.ExitCode, run["services_restarted"]));
-        Assert.Contains("that a reboot may not bring back: manual, silent.", run["warnings"], StringComparison.Ordinal);
+        Assert.Contains("that a restart may not bring back: manual, silent.", run["warnings"], StringComparison.Ordinal);
         Assert.Contains("would start programs that are stopped now (mailer): paused.", run["warnings"], StringComparison.Ordinal);
     }
 

@@ -193,7 +193,7 @@ public sealed class ServiceRestartTests
         var run = await machine.PatchWith(Alone);
 
         Assert.Equal((0, "proxy", "import"), (run.ExitCode, run["services_restarted"], run["services_to_restart"]));
-        Assert.Contains("they may be jobs that a reboot would run a second time: import.", run["warnings"], StringComparison.Ordinal);
+        Assert.Contains("they may be jobs that a restart would run a second time: import.", run["warnings"], StringComparison.Ordinal);
     }
 
     [Fact]

@@ -18,7 +18,6 @@ internal static class FailureNeeds
     public const string Filter =
         "update_failure!=null&&update_status!=null&&update_failure!='container-not-running'&&update_failure!='cancelled'";
 
-
     /// <summary>The row of a failure.</summary>
     /// <param name="machine">The machine's id.</param>
     /// <param name="name">Its name.</param>
@@ -53,7 +52,7 @@ internal static class FailureNeeds
         }
 
         // What is held is read from the holds: a person or a newer version may have released them since.
-        row = row with { Cause = WhyUndone(failure.Message), Cure = null, Help = new("Review holds", page) };
+        row = row with { Cause = WhyUndone(failure), Cure = null, Help = new("Review holds", page) };
         if (operation is null || facts.Holds is not { } holds)
         {
             return row;
@@ -87,10 +86,16 @@ internal static class FailureNeeds
     }
 
     // The first sentence names what has failed. The rest is on the task's page.
-    private static string WhyUndone(string message)
+    private static string WhyUndone(Refusal failure)
     {
+        var message = failure.Message;
         var end = message.IndexOf(". ", StringComparison.Ordinal);
         var first = (end < 0 ? message : message[..end]).TrimEnd('.');
+        if (failure.Code is JobCode.Reverted)
+        {
+            return $"{first}.";
+        }
+
         first = RollbackText.FindCause(first) ?? first;
         return first is "" ? $"{RollbackText.Title}." : $"{RollbackText.Title}: {char.ToLowerInvariant(first[0])}{first[1..]}.";
     }

@@ -3,7 +3,7 @@ using NannyOrleans.Domain.Alerts;
 
 namespace NannyOrleans.Contracts.Attention;
 
-/// <summary>One row of "Needs you" and of the list of alerts: who, the cause, and the one button that helps.</summary>
+/// <summary>One row of "Needs attention" and of the list of alerts: who, the cause, and the one button that helps.</summary>
 /// <param name="Rank">Its place in the list.</param>
 /// <param name="Who">The machine, cluster or schedule.</param>
 /// <param name="Cause">What is the matter, in whole sentences.</param>
@@ -28,7 +28,7 @@ public sealed record Need(NeedRank Rank, string Who, string Cause, NeedHelp? Hel
     /// <summary>False for what is muted, has ended, or is only news.</summary>
     public bool NeedsPerson => Rank is not NeedRank.Information && Alert is null or { Muted: null, EndedAt: null };
 
-    /// <summary>True for a row of "Needs you". Load and memory stop no update, so only the list of alerts has them.</summary>
+    /// <summary>True for a row of "Needs attention". Load and memory stop no update, so only the list of alerts has them.</summary>
     public bool NeedsDecision => NeedsPerson && Alert?.Kind is not ("load" or "memory");
 }
 

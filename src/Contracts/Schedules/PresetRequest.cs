@@ -4,7 +4,7 @@ namespace NannyOrleans.Contracts.Schedules;
 /// <param name="TimeZone">An IANA time zone; the server's without it.</param>
 public sealed record PresetRequest(string? TimeZone = null) : IAudited
 {
-    /// <summary>True for a third schedule. After Sunday's updates it restarts the containers and VMs that still run old code.</summary>
+    /// <summary>True for a third schedule. After Sunday's updates it reboots the guests that still use outdated libraries.</summary>
     public bool? RestartGuests { get; init; }
 
     /// <summary>With <c>restart_guests</c>: true to also reboot the guest that the server runs in, after all others.</summary>

@@ -23,10 +23,9 @@ internal static class AttentionList
         if (attention.Pending is { } pending)
         {
             listing.Say($"{attention.Headline}.");
-            foreach (var window in pending.Scheduled.Values.CountBy(work => work.At).OrderBy(window => window.Key))
-            {
-                listing.Say($"Scheduled for {Times.Exact(window.Key, TimeForm.Minute)}: {Wording.Count(window.Value, "machine")}");
-            }
+            var work = pending.Scheduled.Values;
+            WriteWindows(listing, "Security updates scheduled", work.Select(machine => machine.SecurityAt).OfType<DateTimeOffset>());
+            WriteWindows(listing, "Scheduled", work.Select(machine => machine.At));
         }
 
         var items = attention.Items.Where(item => item.NeedsDecision).ToArray();
@@ -38,6 +37,11 @@ internal static class AttentionList
             if (item.Operation is { } task)
             {
                 listing.SayWhole($"  To see the cause: nannyctl task {task}");
+            }
+
+            if (item is { Rank: NeedRank.Unhealthy, Help.Page: { } page })
+            {
+                listing.SayWhole($"  To repair it: {server.Url.ToString().TrimEnd('/')}{page}");
             }
         }
 
@@ -55,6 +59,14 @@ internal static class AttentionList
         if (items.Length > 0)
         {
             listing.SayWhole(string.Empty);
+        }
+    }
+
+    private static void WriteWindows(Listing listing, string title, IEnumerable<DateTimeOffset> starts)
+    {
+        foreach (var (start, machines) in starts.Order().CountBy(start => start))
+        {
+            listing.Say($"{title} for {Times.Exact(start, TimeForm.Minute)}: {Wording.Count(machines, "machine")}");
         }
     }
 }

@@ -128,11 +128,11 @@ internal sealed record FleetStatus(
         [
             (Verdicts?.Urgent, "urgent"),
             (Verdicts?.NeedsWork, "with work to do"),
-            (MachinesNotChecked ?? Verdicts?.Unknown, "not checked"),
-            (Verdicts?.Fine, "fine"),
+            ((MachinesNotChecked - Ignored) ?? Verdicts?.Unknown, "not checked"),
+            (Verdicts?.Fine, "up to date"),
         ];
         var present = states.Where(state => state.Number > 0).ToArray();
-        if (present is [] or [(_, "fine")])
+        if (present is [] or [(_, "up to date")])
         {
             return null;
         }

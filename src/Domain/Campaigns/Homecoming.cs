@@ -9,7 +9,7 @@ internal static class Homecoming
 {
     /// <summary>Begins once the node is out of maintenance mode.</summary>
     public static CampaignState Begin(CampaignState campaign, NodeProgress node, DateTimeOffset now) => node.Guests is { Count: > 0 }
-        ? Ask(campaign, node, NodeStep.GuestsHome, [], $"Migrating guests back to {node.Node}.", now)
+        ? Ask(campaign, node, NodeStep.GuestsHome, [], $"Bringing the guests of {node.Node} back.", now)
         : Restored(campaign, node, now);
 
     /// <summary>Looks who is not home yet, and has those brought that HA does not bring.</summary>

@@ -80,7 +80,7 @@ public static class UpdatePolicies
     {
         if (policy is UpdatePolicy.Ignored && (changes || isUnattended))
         {
-            return new(RefusalCode, $"{name} is ignored. To update it, change its update policy.");
+            return new(RefusalCode, $"{name} is ignored, by its update policy or the tag {IgnoreTag}.");
         }
 
         if (policy is UpdatePolicy.ReportOnly && changes && isUnattended)

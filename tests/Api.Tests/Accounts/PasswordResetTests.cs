@@ -44,7 +44,7 @@ public sealed class PasswordResetTests
         Assert.Equal("wrong-credentials", (await SignIn(PasswordIn(first))).Text("code"));
         var again = browser.WithCookie((await SignIn(password)).Is(200));
         var log = await Waiting.Until(() => again.Get("/api/audit?action=reset-password"), answer => answer.Status is 200, "the audit log");
-        Assert.Matches("(?s)person admin.*second factor removed.*person admin", log.Body);
+        Assert.Matches("(?s)person admin.*two-factor authentication removed.*person admin", log.Body);
         Assert.DoesNotContain(password, log.Body, StringComparison.Ordinal);
         Assert.Contains("The audit log is whole", await Run(0, "audit", "verify"), StringComparison.Ordinal);
         Assert.Equal(files, Directory.GetFiles(data.Path).Order());

@@ -63,7 +63,7 @@ public sealed class SignInPageTests(SharedServer shared)
         var codes = (await browser.PostJson("/api/account/second-factor/confirm", new { code = totp.ComputeTotp(TimeProvider.System.GetUtcNow().UtcDateTime) })).Is(200);
 
         var needed = (await Post(person.Name, person.Password)).Is(403);
-        Assert.Contains("second factor", needed.Body, StringComparison.Ordinal);
+        Assert.Contains("two-factor authentication", needed.Body, StringComparison.Ordinal);
         Assert.Null(needed.Header(Cookie));
         Assert.Null((await Post(person.Name, person.Password, code: "000000")).Is(403).Header(Cookie));
         var recovery = codes.Json.GetProperty("recovery_codes")[0].GetString()!;

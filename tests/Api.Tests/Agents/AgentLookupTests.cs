@@ -114,7 +114,7 @@ public sealed class AgentLookupTests(SharedServer shared)
 
         await to.ReportInventory(Some.Inventory(to, guest));
         var there = (await shared.Admin.Get($"/api/agents/{id}")).Is(200);
-        Assert.Equal(("pve2", "running", to.Id.Value, "rhel", "migrated once"), (
+        Assert.Equal(("pve2", "running", to.Id.Value, "rhel", "moved once"), (
             there.Text("proxmox_node_name"), there.Text("status"), there.Text("proxmox_parent_host"), there.Text("platform_family"), there.Text("notes")));
         Assert.Equal(JsonValueKind.Null, there.Json.GetProperty("problem").ValueKind);
         (await shared.Admin.Patch($"/api/agents/{id}", """{"platform_family":null}""")).Is(200);

@@ -80,8 +80,9 @@ public sealed class DeliveryTests(SharedPostgres postgres)
             return read();
         }
 
-        static IEnumerable<string> Named((string Id, string Text)[] messages) =>
-            messages.Distinct().SelectMany(one => Regex.Matches(one.Text, @"ct\d{4}(?= has no space)")).Select(found => found.Value);
+        // A failure is either a line of its night's report or an alert of its own.
+        static IEnumerable<string> Named((string Id, string Text)[] messages) => messages.Distinct()
+            .SelectMany(one => Regex.Matches(one.Text, @"(?<=Failed: )ct\d{4}|ct\d{4}(?= has no space)")).Select(found => found.Value);
     }
 
     [Fact]

@@ -219,7 +219,7 @@ public sealed class CtlTests(SharedServer shared)
             .Select(vmid => $$"""{"vmid":{{vmid}},"name":"container-{{vmid}}","kind":"moved-twice","text":"{{Twice}}"}""");
         var plan = NannyOrleans.Ctl.Answer.Parse<CampaignPlan>($$"""
             {"order":{"mode":"apply","guests":"all"},"votes":{"expected":3,"quorum":2,"online":3},"nodes":[{"node":"pve1","forecast":{
-             "packages":["proxmox-kernel-6.17"],"restart":{"outlook":"expected","text":"Restart expected (new kernel)"},
+             "packages":["proxmox-kernel-6.17"],"restart":{"outlook":"expected","text":"Reboot expected (new kernel)"},
              "guests":[{{string.Join(',', guests)}}],"downtime":"12 containers go down twice."} }]}
             """);
         var output = new StringWriter();

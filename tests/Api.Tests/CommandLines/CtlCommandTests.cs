@@ -47,7 +47,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         await host.ReportInventory(report with { Cluster = alone, Capabilities = [Capability.WatchOnly] });
 
         var answers = await Task.WhenAll(Ctl("status"), Ctl("status", "-o", "json"), Ctl("install", web.Name, "--yes"));
-        Assert.Matches(@"(?i)^\S+: [^\n]*quor", answers[0].Said);
+        Assert.Matches(@"(?i)^.*\n(.*scheduled for .*\n)*\S+: [^\n]*quor", answers[0].Said);
         Assert.Contains(WatchOnly.EndLine, answers[0].Said, StringComparison.Ordinal);
         var withoutQuorum = JsonDocument.Parse(answers[1].Said).RootElement.GetProperty("no_quorum").EnumerateArray();
         Assert.Contains(host.ClusterName, withoutQuorum.Select(name => name.GetString()));
@@ -70,7 +70,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
 
         var answers = await Task.WhenAll(Ctl("status"), Ctl("status", "-o", "json"));
 
-        Assert.Matches($@"{files.Name}: Failed its health checks after an update[^:]*:[\s\S]*ort\s+80", answers[0].Said);
+        Assert.Matches($@"{files.Name}: [\s\S]*ort\s+80[\s\S]*To repair it: \S+repair=true", answers[0].Said);
         var failed = JsonElement.Parse(answers[1].Said).GetProperty("installation_failed").EnumerateArray();
         Assert.Contains(files.Name, failed.Select(name => name.GetString()));
         Assert.All(answers, answer => Assert.Equal(0, answer.Code));

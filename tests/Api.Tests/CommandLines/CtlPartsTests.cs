@@ -198,7 +198,7 @@ public sealed class CtlPartsTests
         var summary = Read<FleetSummary>(
             $$$"""{"not_checked":{{{notChecked}}},"patches":{"up_to_date":3,"unknown":{{{unknown}}},"unmanaged":2}}""");
         var status = FleetStatus.Of(summary, [], []).With(new(Fine: 3, NeedsWork: 0, Urgent: 0, unknown), []);
-        Assert.Equal((first, $"Machines: {notChecked} not checked, 3 fine"), (status.Summary(), status.VerdictLine()));
+        Assert.Equal((first, $"Machines: {notChecked} not checked, 3 up to date"), (status.Summary(), status.VerdictLine()));
     }
 
     [Theory]

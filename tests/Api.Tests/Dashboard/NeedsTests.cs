@@ -132,7 +132,7 @@ public sealed class NeedsTests
     {
         var down = Failing(new(JobCode.ProbeFailed, "port 80 answers 502.")) with { InstallFailure = null };
         var first = Needs.Of(new() { Failed = [Failing(new("timeout", "No answer.")), down] })[0];
-        Assert.Equal(("Failed its health checks after an update: port 80 answers 502.", TaskId), (first.Cause, first.Operation));
+        Assert.Equal(("port 80 answers 502.", "Repair…", TaskId), (first.Cause, first.Help?.Text, first.Operation));
     }
 
     [Fact]

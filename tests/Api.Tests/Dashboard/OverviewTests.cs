@@ -22,7 +22,7 @@ public sealed class OverviewTests
     {
         var page = await Draw(failing: "nothing");
         Assert.Contains("Checking 23 machines", page);
-        Assert.Contains("No machine is checked yet", page);
+        Assert.Matches("<b>23</b> <span[^>]*>not checked", page);
         Assert.Contains("No history yet", page);
         Assert.Contains("Nothing needs attention", page);
         Assert.DoesNotMatch(@">\s*0[ %<]", page);
@@ -74,7 +74,7 @@ public sealed class OverviewTests
     }
 
     [Fact]
-    public async Task The_headline_has_the_server_s_number_of_unchecked_machines_and_says_what_is_not_looked_at()
+    public async Task The_headline_counts_unsupported_machines_separately_and_says_what_is_not_looked_at()
     {
         var fine = new VerdictCounts(3, 0, 0, 0);
         var tally = new MachineTally(1, 2, 2, 0, NotCovered: 2, fine, fine, fine) { Omissions = new(Vulnerabilities: 3, 0, 0, 0) };
@@ -83,7 +83,7 @@ public sealed class OverviewTests
 
         var page = await pages.Draw<FleetHeadline>(new Dictionary<string, object?> { ["Fleet"] = fleet });
 
-        Assert.Matches("<b>2</b> <span[^>]*>not checked", page);
+        Assert.Matches("<b>2</b> <span[^>]*>unsupported", page);
         Assert.Contains("Vulnerabilities are not checked on 3 machines: advisories are off.", page);
     }
 

@@ -71,11 +71,11 @@ public sealed class ReleaseUpgradeTests
     [Theory]
     [InlineData("plan", "Plan of the upgrade to Debian 12", "1 package, no obstacles")]
     [InlineData("blocked", "Plan of the upgrade to Debian 12", "Blocked by 1 obstacle")]
-    [InlineData("worked", "Rehearsal of the upgrade to Debian 12", "Worked on a copy in 6 min 12 s, 1 probe not tried")]
-    [InlineData("partial", "Rehearsal of the upgrade to Debian 12", "Partly tried on a copy in 6 min 12 s, 1 probe not tried")]
+    [InlineData("worked", "Rehearsal of the upgrade to Debian 12", "Worked on a copy in 6 min 12 s, 1 health check not tried")]
+    [InlineData("partial", "Rehearsal of the upgrade to Debian 12", "Partly tried on a copy in 6 min 12 s, 1 health check not tried")]
     [InlineData("broke", "Rehearsal of the upgrade to Debian 12 failed", "It broke.")]
     [InlineData("upgraded", "Release upgrade to Debian 12", "1 package installed")]
-    [InlineData("undone", "Release upgrade to Debian 12 undone", "It broke.")]
+    [InlineData("undone", "Release upgrade to Debian 12 rolled back", "It broke.")]
     public void A_task_is_no_check_and_no_update(string kind, string title, string detail)
     {
         var stored = Tasks(kind)[0];

@@ -70,6 +70,6 @@ public sealed class OpenApiTests(SharedServer shared)
         Assert.Equal(3, kinds.Length);
         Assert.All(kinds, kind => Assert.True(kind.TryGetProperty("proxmox_role", out _) && !kind.TryGetProperty("$type", out _)));
         Assert.Single(kinds, kind => kind.TryGetProperty("guest_count", out _));
-        Assert.Equal(["agentless_vm", "notes", "paid_support_until", "platform_family", "tags", "update_image", "vm_agent"], schemas.GetProperty("AgentChanges").GetProperty("properties").EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
+        Assert.Equal(["agentless_vm", "notes", "paid_support_until", "platform_family", "tags", "update_image", "update_policy", "vm_agent"], schemas.GetProperty("AgentChanges").GetProperty("properties").EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
     }
 }

@@ -157,12 +157,13 @@ public sealed class OwnCertificateTests : IDisposable
     {
         var own = Start();
         var line = InstallLines.For(new(called), BothPorts, new(NullLoggerFactory.Instance, own), "KEY");
+        var behindProxy = called.StartsWith("https:", StringComparison.Ordinal) ? $" --server {server}" : null;
 
         Assert.Equal(
             pins
                 ? $"curl -fsSLk --pinnedpubkey {own.Authority.KeyPin} {server}/install.sh | sh -s -- --key KEY"
                     + $" --authority {own.Authority.Fingerprint}"
-                : $"curl -fsSL {server}/install.sh | sh -s -- --key KEY",
+                : $"curl -fsSL {server}/install.sh | sh -s -- --key KEY{behindProxy}",
             line.Line);
         Assert.Equal(warning is null, line.Warning is null);
         Assert.Contains(warning ?? "", line.Warning ?? "", StringComparison.Ordinal);

@@ -7,7 +7,7 @@ internal static class AlertsPage
 {
     public static Page Write()
     {
-        var page = new Page("Kinds of alerts", "each kind of alert with its beginning, its end and its cure", "the code");
+        var page = new Page("Kinds of alerts", "each kind of alert with its beginning, its end and its fix", "the code");
         page.Paragraph("Rules and mutes use these names. An alert that returns soon after its end counts as the same alert, so the message "
             + "about its end is sent later. An alert about a host stays open as long as that host is silent. "
             + "[Limits](limits.md#alerts-and-messages) has the times and the default limits.");

@@ -146,19 +146,19 @@ internal static class CodeLists
                 "A warning. The configuration of nginx, Apache, Caddy or lighttpd names a module or another socket of a PHP that is "
                 + "removed, such as that of your own pool. The message has file and line.",
                 "After the upgrade, copy your pools, and write the new socket or enable the new module. A rollback would come before "
-                + "this repair, so choose \"Keep it if it is worse\"."),
+                + "this repair, so choose \"Keep it if it is unhealthy\"."),
             ["python"] = new(
                 "A warning. Virtual environments and modules from `pip` belong to the old Python.",
                 "Save `pip freeze`, and create them again after the upgrade. A rollback would come before this repair, so choose \"Keep "
-                + "it if it is worse\"."),
+                + "it if it is unhealthy\"."),
             ["dovecot"] = new(
                 "A warning for Debian 13. Dovecot 2.4 does not start with a configuration of 2.3.",
                 "Write the new configuration, and try it in a rehearsal. A rollback would come before this repair, so choose \"Keep it "
-                + "if it is worse\"."),
+                + "if it is unhealthy\"."),
             ["rabbitmq"] = new(
                 "A warning for Debian 13. The new RabbitMQ can't take over the old data.",
                 "Export the definitions and empty the queues. Import them into an empty server afterwards. A rollback would come before "
-                + "this repair, so choose \"Keep it if it is worse\"."),
+                + "this repair, so choose \"Keep it if it is unhealthy\"."),
             ["samba"] = new(
                 "A warning for Debian 13. A domain controller needs the package `samba-ad-dc`.",
                 "Install it before the upgrade."),
@@ -234,7 +234,7 @@ internal static class CodeLists
             ["agent"] = new("The host's agent is version 0.1 or later."),
             ["space"] = new("The host has enough room on `/` and `/boot`."),
             ["repositories"] = new("The host's repositories have no problems.", "Correct them, or set `accept_repository_problems`."),
-            ["releases"] = new("No guest would move to an older release of Proxmox VE, also not when maintenance mode ends."),
+            ["releases"] = new("No guest would migrate to an older release of Proxmox VE, also not when maintenance mode ends."),
             ["upgrade"] = new(
                 "After you were told to upgrade the host: HA would move no guest back to an older release, dpkg has finished, and no "
                 + "reboot is pending."),
@@ -247,7 +247,7 @@ internal static class CodeLists
             ["online"] = new("After your work: the node reports, and has quorum."),
             ["restart"] = new("After your work: the host needs no reboot."),
             ["release"] = new("After your work: the host names its release of Proxmox VE."),
-            ["restarts"] = new("No other node is being restarted, and no rolling update restarts daemons of Ceph."),
+            ["restarts"] = new("No other node is being rebooted, and no rolling update restarts daemons of Ceph."),
             ["probes"] = new("The health checks of the host's guests have ended, or their time is over."),
             ["home"] = new("HA has brought the host's guests back."),
             ["server"] = new("A guest of the host in which this server runs starts at boot.", "Turn on Start at boot for that guest."),
@@ -412,7 +412,7 @@ internal static class CodeLists
             ["planned-already"] = new("Status 409. A rolling update is already planned for this cluster and time."),
             ["started-already"] = new("Status 409. The planned rolling update has started, so it can't be cancelled."),
             ["kernel-pinned"] = new("Status 409. A rolling update can't be resumed while the old kernel is pinned for one boot."),
-            ["not-worse"] = new("Status 409. The machine is not unhealthy since an update, so there is nothing to health check or accept."),
+            ["not-worse"] = new("Status 409. The machine has not failed its health checks, so there is nothing to recheck or accept."),
             ["circle"] = new("Status 409. Groups or schedules conflict with each other. The message names them."),
             ["in-use"] = new("Status 409. Groups or schedules conflict with each other. The message names them."),
             ["name-taken"] = new("Status 409. Groups or schedules conflict with each other. The message names them."),

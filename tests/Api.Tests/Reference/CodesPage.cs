@@ -9,7 +9,7 @@ internal static class CodesPage
 {
     public static Page Write()
     {
-        var page = new Page("Codes", "the codes of failures, obstacles, conditions and facets with cause and cure", "the code");
+        var page = new Page("Codes", "the codes of failures, obstacles, conditions and facets with cause and fix", "the code");
         CodeList[] lists = [Failures(), Facets(), .. CodeLists.All];
         foreach (var list in lists)
         {

@@ -145,7 +145,7 @@ internal static class LimitsPage
             new("`backup_days`, by default: no backup of this server", "AlertLimits.Usual.BackupDays", "days"),
             new("Time after its end in which an alert returns as the same one", "AlertMachine.Quiet"),
             new("Time for which an event is open, such as a deleted guest", "AlertMachine.EventLife"),
-            new("The longest wait of an alert for a schedule's window", "ScheduledCures.LongestWait"),
+            new("The longest wait of an alert for a schedule's window", "ScheduleOutlook.LongestWait"),
             new("The wait for the hosts' stored reports after a start of the server", "FleetAlerts.WaitForUnread"),
             new("Clusters and other machines up to which each search takes all", "SearchRound.MostSearchedWhole"),
             new("Those with news in one search, and those whose turn it is; or a tenth of the fleet", "SearchRound.MostTaken"),

@@ -92,7 +92,7 @@ public sealed class ScheduledCallTests
     [InlineData(ScheduleAction.PatchGuests, "true,\"security_only\":true", "Remove one")]
     [InlineData(ScheduleAction.PatchGuests, "true,\"packages\":[\"mc\"]", "option packages")]
     [InlineData(ScheduleAction.PatchGuests, "true,\"sources\":[\"all\"]", "only for packages")]
-    [InlineData(ScheduleAction.Campaign, "true,\"guests\":\"all\"", "hosts alone")]
+    [InlineData(ScheduleAction.Campaign, "true,\"guests\":\"all\"", "nodes alone")]
     public void What_does_not_go_with_exploited_only_is_refused_with_its_cure(ScheduleAction action, string rest, string words)
     {
         Dictionary<string, string[]> errors = [];

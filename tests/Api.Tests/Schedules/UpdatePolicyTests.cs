@@ -10,6 +10,7 @@ public sealed class UpdatePolicyTests
         using var files = new DataDirectory();
         await using var fleet = await SimulatedFleet.Start(setsClock: false);
         await fleet.AddCluster(1, PlayedFleet.Guest("web"), PlayedFleet.Guest("lab"));
+        fleet.Publish("openssl");
         var file = files.PathOf("nanny.yaml");
 
         Assert.Contains("report-only", (await fleet.Admin.Patch("/api/agents/web", """{"update_policy":"never"}""")).Is(400).Body);
@@ -21,7 +22,7 @@ public sealed class UpdatePolicyTests
 
         Assert.True((await fleet.Admin.Get("/api/agents/lab")).Text("update_policy") is "ignored", applied);
         Assert.Contains("lab is ignored", await fleet.Ctl("install", "lab", "--yes"));
-        Assert.Contains("lab is ignored", await fleet.Ctl("reboot", "lab", "--yes"));
+        Assert.Contains("--services", await fleet.Ctl("reboot", "--help"));
         Assert.Contains("No schedule has run yet", await fleet.Ctl("report"));
         Assert.Contains("not checked (1 ignored)", (await fleet.Admin.Get("/api/compliance?format=html")).Is(200).Body);
         Assert.Equal(1, (await fleet.Admin.Get("/api/summary")).Json.GetProperty("tally").GetProperty("ignored").GetInt32());

@@ -25,7 +25,7 @@ public sealed class RecipeTests(SharedServer shared)
         var summary = (await Ask(widget["url"], header)).Is(200).Json;
         var shown = ((YamlSequenceNode)widget["mappings"]).ToDictionary(
             mapping => $"{mapping["label"]}", mapping => Field(summary, $"{mapping["field"]}").GetInt32());
-        Assert.Equal(new() { ["Urgent"] = 0, ["Needs attention"] = 0, ["Not checked"] = 1, ["Fine"] = 0 }, shown);
+        Assert.Equal(new() { ["Urgent"] = 0, ["Needs work"] = 0, ["Not checked"] = 1, ["Fine"] = 0 }, shown);
 
         var rest = Recipes.Yaml("home-assistant.yaml")["rest"][0];
         Assert.Equal("nannyorleans_authorization", $"{rest["headers"]["Authorization"]}");

@@ -49,6 +49,9 @@ internal sealed class PlayedHomelab : PlayedFleet, IAsyncDisposable
         ];
         lab.server = await ServerProcess.Start(lab.data.PathOf("data"), Person.Password, more: settings);
         lab.Admin = await new Caller(lab.Url).SignIn("admin", Person.Password);
+
+        // Only the package has the timer for the server's own backup.
+        (await lab.Admin.Send("PUT", "/api/alerts/limits/default", """{"backup_days":0}"""u8.ToArray())).Is(200);
         lab.Capabilities = [.. Capability.All.Except([Capability.NodeUpdates, Capability.TakeDown, Capability.Rollbacks])];
         lab.OtherSources = (name, job) => job.Target is null ? null : lab.Answer(name, job);
         var peer = await HostPeer.Register(lab.Admin, Some.Cluster(), "pve1", "pve1");

@@ -90,6 +90,7 @@ public sealed class SingleNodeWeekTests
         await AwaitHeadline("Nothing needs attention");
         await Expect(tab.Page.Locator(".machine-tile", new() { HasText = "pihole" })).ToContainTextAsync("scheduled for Sunday 03:00");
         await Inspect("scheduled");
+        await tab.Page.ScreenshotAsync(new() { Path = $"{Installation.Evidence}/manual/single-node-light.png" });
         await Visit("/agents/pihole");
         await Inspect("scheduled-guest");
         foreach (var day in (int[])[2, 3, 4])
@@ -142,7 +143,7 @@ public sealed class SingleNodeWeekTests
         Assert.Empty(ListNewEmails().Select(email => email.TextBody));
 
         // The first click is in the email, and the second one confirms.
-        await Follow(report, "Repair", "report-email");
+        await Follow(report, "Repair", "run-report");
         var confirm = tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Roll back", Exact = true });
         await Expect(confirm).ToBeVisibleAsync();
         await Expect(tab.Page.Locator("main .note")).ToHaveCountAsync(1);
@@ -185,6 +186,12 @@ public sealed class SingleNodeWeekTests
         await tab.VisitStill("about:blank");
         await tab.Page.SetContentAsync(email.HtmlBody!);
         await Inspect(picture, isOurPage: false);
+        if (picture is "run-report")
+        {
+            var path = $"{Installation.Evidence}/manual/run-report-light.png";
+            await tab.Page.Locator("body > *").First.ScreenshotAsync(new() { Path = path });
+        }
+
         var address = await tab.Page.GetByRole(AriaRole.Link, new() { Name = link }).GetAttributeAsync("href");
         await tab.Visit(address!);
     }

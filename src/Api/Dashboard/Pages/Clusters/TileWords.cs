@@ -35,7 +35,12 @@ internal static class TileWords
         var (name, worst) = facets.All.MaxBy(named => named.Facet.State);
         if (worst.State is not FacetState.Urgent && worst.Code is not FacetCode.Worse && row.InstallFailure is { } failure)
         {
-            return JobCode.IsUndone(failure.Code) ? "Update rolled back" : "Last update failed";
+            return failure.Code switch
+            {
+                JobCode.RolledBack => "Update rolled back",
+                JobCode.Reverted => "Update reverted",
+                _ => "Last update failed",
+            };
         }
 
         return worst.Code switch
