@@ -142,7 +142,11 @@ public sealed class FirstRunTests
         Task AwaitSchedules(string zone) => Waiting.Until(
             async () => (await admin.Get("/api/schedules")).Json.EnumerateArray().Select(schedule => schedule.GetProperty("spec"))
                 .Select(spec => $"{spec.GetProperty("when")} {spec.GetProperty("time_zone")}").ToHashSet(),
-            times => times.SetEquals([$"every Saturday at 23:30 {zone}", $"first Friday at 23:30 {zone}", $"every Sunday at 00:30 {zone}"]),
+            times => times.SetEquals(
+            [
+                $"every Saturday at 23:30 {zone}", $"first Friday at 23:30 {zone}", $"every Sunday at 00:30 {zone}",
+                $"daily at 21:30 {zone}",
+            ]),
             $"the schedules in {zone}");
     }
 }

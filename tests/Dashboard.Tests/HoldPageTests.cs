@@ -31,7 +31,7 @@ public sealed class HoldPageTests
         await Expect(page).ToHaveURLAsync($"/operations/{job.Id}");
         await page.GoBackAsync();
         await Expect(Button(page, "Install 3 updates")).ToBeDisabledAsync();
-        await Expect(Button(page, "Install selected")).ToBeDisabledAsync();
+        await Expect(Button(page, "Install selected")).ToHaveCountAsync(0); // only a long list has this second button
 
         await Undo(staged, job);
         var words = new System.Text.RegularExpressions.Regex(@"Held\s+after the rollback of \d+ \w+, until a newer version appears");

@@ -39,7 +39,9 @@ public sealed class OverviewPageTests
         await Click(page, AriaRole.Button, "Hide this list");
         await Expect(page).ToHaveURLAsync("/");
         await tab.Visit("/");
-        await Expect(Region(page, "State of the fleet")).ToContainTextAsync("of 20 machines are up to date");
+        var state = Region(page, "State of the fleet");
+        await Expect(state.Locator(".verdict-ring")).ToHaveTextAsync("18");
+        await Expect(state.GetByRole(AriaRole.Link)).ToContainTextAsync(["up to date", "1 stopped", "1 unsupported"]);
         await Expect(page.Locator(".machine-tile")).ToHaveCountAsync(17);
         await Expect(Region(page, "Scheduled runs")).ToContainTextAsync("(Holidays)");
 
@@ -88,7 +90,8 @@ public sealed class OverviewPageTests
         await HostPeer.AskForCode(admin.With(null), Some.Cluster().Value, "pve7", "pve7.lan", "cellar");
         await Expect(needs).ToContainTextAsync("Asks to connect");
         await Expect(Region(page, "Cluster seven")).ToContainTextAsync("Quorum: 7 of 7 votes, 4 needed");
-        await Expect(Region(page, "Cluster attic")).ToContainTextAsync("Single host");
+        await Expect(Region(page, "Node attic")).ToContainTextAsync("files");
+        await Expect(Region(page, "Node attic")).Not.ToContainTextAsync("Quorum");
         await Inspect(tab, "shapes");
 
         await fleet.AddCluster("fifth", new StagedHost("five"));

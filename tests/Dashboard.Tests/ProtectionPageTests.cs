@@ -26,13 +26,14 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         await DashboardPageTests.Inspect(tab, "protection-form", Look.Light);
         await Click("Save settings");
         await Expect(page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "Only a user rolls back" }))
-            .ToContainTextAsync("Probes: connection to port 8080.");
+            .ToContainTextAsync("Health checks: connection to port 8080.");
 
         await tab.Visit($"/operations/{await lab.Start(vmid)}");
         await Expect(page.GetByText("connection to port 8080: Connection refused", new() { Exact = true })).ToBeVisibleAsync();
         await DashboardPageTests.Inspect(tab, "probe-failed", Look.Light);
         await tab.Visit($"/agents/{vmid}");
-        await Click("Roll back…");
+        await page.GetByRole(AriaRole.Region, new() { Name = "Protection" })
+            .GetByRole(AriaRole.Button, new() { Name = "Roll back…", Exact = true }).ClickAsync();
         await Expect(page.GetByText("loses all changes on its root disk since then")).ToBeVisibleAsync();
         await Click("Roll back");
         await Expect(page.GetByRole(AriaRole.Heading, new() { Name = "Rolled back" })).ToBeVisibleAsync();

@@ -107,7 +107,7 @@ public sealed class ReleaseUpgradePageTests
         await staged.Tab.Visit($"/operations/{real.Id}");
         await Shows(staged, "task", "Release upgrade to Debian 12 on mail");
         await staged.Tab.Visit($"/operations/{first.Id}");
-        await Shows(staged, "task-failed", "The rehearsal failed for email");
+        await Shows(staged, "task-failed", "The rehearsal failed for mail");
         await staged.Tab.Visit("/operations");
         await Shows(staged, "tasks", "Blocked by 1 obstacle");
         Assert.Empty(staged.Tab.Complaints);

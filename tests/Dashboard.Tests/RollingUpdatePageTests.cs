@@ -73,9 +73,9 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     {
         await Stage();
         await staged.Tab.Visit("/campaigns/new?cluster=home&preset=by-hand");
-        await Expect(Main).ToContainTextAsync("3 hosts, no time limit");
+        await Expect(Main).ToContainTextAsync("3 nodes, no time limit");
         await Page.GetByLabel("Nodes to drain").SelectOptionAsync("pve3");
-        await Expect(Main).ToContainTextAsync("1 host, no time limit");
+        await Expect(Main).ToContainTextAsync("1 node, no time limit");
         await Inspect("by-hand-plan");
         await Click("Empty pve3 now");
         await Move("pve3");
@@ -165,7 +165,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         var restart = await Next<RebootHost>("pve1");
         pve1 = Pve1.Down;
         await Task.WhenAll(Report("pve2"), Report("pve3"));
-        await Expect(Main).ToContainTextAsync("Restarting pve1");
+        await Expect(Main).ToContainTextAsync("Rebooting pve1");
         await Expect(Main).ToContainTextAsync("Votes over time");
         await Inspect("restarting");
         pve1 = Pve1.Restarted;
@@ -196,7 +196,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await Page.GetByText("Events", new() { Exact = true }).ClickAsync();
         await Inspect("ended");
         await staged.Tab.Visit("/campaigns");
-        await Expect(Main).ToContainTextAsync("2 of 3 hosts done, 1 skipped");
+        await Expect(Main).ToContainTextAsync("2 of 3 nodes done, 1 skipped");
         await Inspect("list");
 
         Task Fail(Job job, string code, string why) =>

@@ -40,7 +40,9 @@ public sealed class VerdictPageTests
         var main = tab.Page.GetByRole(AriaRole.Main);
         await tab.Visit("/");
         await main.GetByRole(AriaRole.Button, new() { Name = "Hide this list" }).ClickAsync();
-        await Expect(main).ToContainTextAsync("0 of 2 machines are up to date");
+        await Expect(main.Locator(".fleet-state .verdict-ring")).ToHaveTextAsync("2");
+        await Expect(main.Locator(".fleet-state")).ToContainTextAsync("1 urgent");
+        await Expect(main.Locator(".fleet-state a[href='/guests?state=fine']")).ToHaveCountAsync(0);
         await TakePicture("overview");
         await main.GetByRole(AriaRole.Link, new() { Name = "Release 1 has ended" }).ClickAsync();
         await Expect(main.GetByRole(AriaRole.Row, new() { Name = "shop" })).ToContainTextAsync("Ubuntu 20.04 ended on 31 May 2025");
@@ -48,7 +50,8 @@ public sealed class VerdictPageTests
         await main.GetByRole(AriaRole.Link, new() { Name = "shop" }).ClickAsync();
 
         await Expect(main.GetByRole(AriaRole.List, new() { Name = "Facets" }).GetByRole(AriaRole.Listitem))
-            .ToContainTextAsync(["No security archive", "None found", "cron, nginx", "No more security fixes come"]);
+            .ToContainTextAsync(["No security archive", "cron, nginx", "No more security fixes come"]);
+        await Expect(main.GetByRole(AriaRole.List, new() { Name = "Facets" })).Not.ToContainTextAsync("Applications"); // it has none
         await Expect(main).ToContainTextAsync("/etc/<b>.conf.dpkg-dist");
         await Expect(main.GetByRole(AriaRole.Row, new() { Name = "containerd.io" })).ToContainTextAsync("May be security");
         await TakePicture("machine");

@@ -111,12 +111,13 @@ internal sealed class Judgement
         if (fault is not null && outages.Count > 0 && guests[guest].HasUndone(fault))
         {
             Repaired++;
-            Lines.Add($"repaired: {fault.Package} in {guest} was rolled back, after {outages.Max(outage => outage.Seconds):F0} s of outage");
+            Lines.Add($"repaired: {fault.Package} in {guest} was rolled back or reverted, "
+                + $"after {outages.Max(outage => outage.Seconds):F0} s of outage");
         }
         else if (guest == Guest.App && outages.Find(IsStuck) is { } stuck)
         {
             Repaired++;
-            Lines.Add($"repaired: notes in {guest} was rebooted {stuck.Seconds:F0} s after it had lost its database connection");
+            Lines.Add($"repaired: notes in {guest} was restarted {stuck.Seconds:F0} s after it had lost its database connection");
         }
         else if (fault is not null)
         {
@@ -159,7 +160,7 @@ internal sealed class Judgement
 
         if (Outages.Any(outage => outage.Client.Guest == guest && IsStuck(outage)))
         {
-            return "its database was rebooted";
+            return "its database was restarted";
         }
 
         if (state.Rollbacks > 0)

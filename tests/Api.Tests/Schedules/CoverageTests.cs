@@ -27,7 +27,7 @@ public sealed class CoverageTests
         var outdated = await admin.PostLikeCurl("/api/coverage", """{"update":true,"found":"1 VM"}""");
         Assert.Contains("changed-meanwhile", outdated.Is(409).Body);
         Assert.Contains("nannyagent set update_commands true", await fleet.Ctl("coverage", "accept", "--yes"));
-        Assert.Contains("Protection is off", await fleet.Ctl("schedule", "preset", "--remove-old-kernels"));
+        Assert.Contains("Protection is off", await fleet.Ctl("schedule", "preset", "--remove-old-kernels", "--nightly-security"));
         Assert.Equal("""["packages","application"]""", await Sources());
         Assert.Equal(2, (await fleet.View("guests")).WaysBack!.Nothing);
         Assert.Contains("guests: 2 guests get no snapshot or backup.", await fleet.Ctl("schedule", "list"));
