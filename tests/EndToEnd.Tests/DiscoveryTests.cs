@@ -46,7 +46,8 @@ public sealed class DiscoveryTests
         // All of it after a restart of the server, too.
         await server.Restart();
         Assert.Equal("deleted", (string?)(await server.Get("/api/agents/lxc-101"))["status"]);
-        await server.Until(() => server.Get("/api/agents/lxc-100"), row => (string?)row["status"] is "running", "lxc-100 to run after the restart");
+        await server.Until(
+            () => server.Get("/api/agents/lxc-100"), row => (string?)row["status"] is "running", "lxc-100 to run after the restart");
         Assert.Equal("Ask Kim.", (string?)(await server.Get("/api/agents/lxc-100"))["notes"]);
     }
 
