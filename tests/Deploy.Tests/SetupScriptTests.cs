@@ -292,7 +292,7 @@ public sealed class SetupScriptTests : IDisposable
         Put("agent", known);
         Put("pinned.pem", isPinned ? await File.ReadAllTextAsync(directory.PathOf("authority.pem")) : "");
 
-        Assert.Contains(code is 0 ? "has a new address" : "No node was changed", await Ends(code));
+        Assert.Contains(code is 0 ? "has a new address" : "No host was changed", await Ends(code));
         Assert.Equal(code is 0, Calls.Contains($"{authority} --all-nodes", StringComparison.Ordinal));
     }
 

@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Exceptions;
+using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Inventories;
@@ -67,6 +68,25 @@ public sealed class RestartedGuestTests : IAsyncLifetime
         await AssertOnlyWebIsWorse();
         var ended = await fleet.Grains.GetGrain<IOperationGrain>(restart.Job.Id.Value).Get();
         Assert.Matches(@"stay stopped after the restart: \d+ db\.", ended!.Warning);
+    }
+
+    [Fact]
+    public async Task The_second_health_check_after_a_reboot_comes_when_the_protection_says()
+    {
+        await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect(ProtectionScopes.Default, new() { LookAgainSeconds = 900 });
+        var report = new JobReport(fleet.NewId(), JobOutcome.Succeeded, null)
+        {
+            StartedAt = fleet.Now,
+            CompletedAt = fleet.Now,
+            Evidence = new() { Before = Before, StillFailing = [], Watched = [Apache] },
+        };
+        fleet.Agents[0].Instead = job => job is RebootGuest ? Task.FromResult(report) : null;
+
+        var web = OperationTarget.Of(await fleet.Machine("web")).Value!;
+        Assert.Null((await fleet.Grains.Queue(web.Reboot(report.Id, null, 900, 0, "admin", fleet.Now))).Refusal);
+
+        var watch = await fleet.Until(async () => FollowUpProbes.WatchOf(await fleet.Machine("web")), found => found is not null, "a watch");
+        Assert.Equal(TimeSpan.FromSeconds(900), watch!.LookAt - watch.Since);
     }
 
     [Fact]

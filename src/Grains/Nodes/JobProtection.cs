@@ -36,6 +36,12 @@ internal sealed class JobProtection(
         return job.Protection is { } order ? job with { Protection = OlderAgents.RemoveUnknownChecks(order) } : job;
     }
 
+    /// <summary>A reboot's operation stores no protection, but the ledger needs it to time the second health check.</summary>
+    public async Task<OperationRecord> AddToReboot(OperationRecord operation) =>
+        operation is { Work: WorkKind.Restart, Protection: null, Evidence.Watched: [_, ..] }
+            ? operation with { Protection = (await CreateRestartOrder(operation))?.Policy }
+            : operation;
+
     private async Task<Job> CompleteOrder(OutboxEntry entry)
     {
         var job = await AddUpdatesOfSameRun(entry);

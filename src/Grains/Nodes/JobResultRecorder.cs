@@ -22,6 +22,7 @@ internal sealed class JobResultRecorder(
     VmUpdateSteps vmSteps,
     HostRebootChecks rebootChecks,
     JobFollowUps followUps,
+    JobProtection protection,
     IGrainFactory grains,
     ILogger logger)
 {
@@ -52,7 +53,7 @@ internal sealed class JobResultRecorder(
         NodeLog.Ended(logger, store.Key, report.Id, operation.Status);
         await manifests.Publish(operation, report);
         await followUps.HandleHealthCheck(entry, operation);
-        var taken = await ledgers.Record(operation);
+        var taken = await ledgers.Record(await protection.AddToReboot(operation));
         await followUps.HandleResult(entry, operation);
         await rebootChecks.DropChecksIfNotStarted(entry, report);
         await followUps.QueueCheckAfter(operation);

@@ -76,7 +76,8 @@ internal sealed class NodeGrain : Grain, INodeGrain
         var rebootChecks = new HostRebootChecks(store, inventory, grains, clock);
         var followUps = new JobFollowUps(
             inventory, ledgers, connection, badUpdateHolds, releases, vmSteps, Enqueue, settings, grains, clock);
-        results = new(store, ledgers, badUpdateHolds, manifests, vmSteps, rebootChecks, followUps, grains, logger);
+        var protection = new JobProtection(key, inventory, ledgers, settings, providers, grains);
+        results = new(store, ledgers, badUpdateHolds, manifests, vmSteps, rebootChecks, followUps, protection, grains, logger);
         rollbackRecovery = new(store, inventory, badUpdateHolds, results, grains, clock, logger);
         abandoned = new(store, connection, results, retry, grains, clock, logger);
 
@@ -84,7 +85,6 @@ internal sealed class NodeGrain : Grain, INodeGrain
         var scripts = new ScriptCompatibility(connection, settings);
         var holds = new JobHolds(store, rollbackGate, new(data, clock), results, retry, settings, logger);
         var rules = new JobRuleRefresher(store, inventory, scripts, holds, results, retry, settings, options.Value, grains, logger);
-        var protection = new JobProtection(key, inventory, ledgers, settings, providers, grains);
         var vmUpdates = new VmUpdateCoordinator(store, inventory, connection, vmSteps, results, retry, grains, clock);
         forwarder = new(store, results, grains, logger);
         dispatcher = new(
