@@ -222,7 +222,7 @@ make_image() {
         trixie "$root" </dev/null || stop "mmdebstrap could not make the image's Debian."
     rm -rf "$root"/var/cache/apt/archives/*.deb "$root"/var/lib/apt/lists/* "$root"/etc/{hostname,resolv.conf}
     cp -a "$staging/nannyorleans-amd64/usr/lib/nannyorleans/packaged" "$root/opt/nannyorleans"
-    install deploy/ready.sh "$root/usr/local/bin/nanny-ready"
+    install -D deploy/ready.sh "$root/usr/local/bin/nanny-ready"
     install -d -m 700 -o 1654 -g 1654 "$root/var/lib/nannyorleans"
     mkdir "$archive"
     tar --numeric-owner --sort=name --exclude './dev/*' -C "$root" -cf "$archive/layer.tar" .

@@ -90,6 +90,6 @@ server_parts() {
 # Reads dpkg's status file. Debian names no licences there; each package has them in /usr/share/doc.
 debian_parts() {
     jq -Rrs 'split("\n\n")[] | [splits("\n") | capture("^(?<key>[A-Za-z]+): (?<value>.*)")] | from_entries | select(.Package)
-        | ["library", .Package, .Version, "", "pkg:deb/debian/\(.Package | @uri)@\(.Version | @uri)?arch=\(.Architecture)&distro=debian-12"]
+        | ["library", .Package, .Version, "", "pkg:deb/debian/\(.Package | @uri)@\(.Version | @uri)?arch=\(.Architecture)&distro=debian-13"]
         | @tsv'
 }

@@ -54,8 +54,8 @@ public sealed class PublishingTests : IDisposable
         ];
         string[] debian =
         [
-            "pkg:deb/debian/libstdc%2B%2B6@12.2.0-14%2Bdeb12u1?arch=amd64&distro=debian-12",
-            "pkg:deb/debian/zlib1g@1%3A1.2.13?arch=amd64&distro=debian-12",
+            "pkg:deb/debian/libstdc%2B%2B6@12.2.0-14%2Bdeb12u1?arch=amd64&distro=debian-13",
+            "pkg:deb/debian/zlib1g@1%3A1.2.13?arch=amd64&distro=debian-13",
         ];
         Assert.Equal(agents[..2], Inside(sbom, "nannyagent", "arm64.deb"));
         Assert.Equal(
