@@ -42,6 +42,8 @@ demo_command() {
 
     say "The stand-in for Proxmox VE: three hosts, six containers with updates pending"
     "${lab[@]}" up --dir "$demo/lab" 2>&1
+    # The lab's Backup Server never answers, which would raise an alert after five minutes.
+    sed '/^pbs: /,/^$/d' "$demo/lab/hosts/pve1/etc/pve/storage.cfg" | "${lab[@]}" write storage.cfg --dir "$demo/lab" >/dev/null
     demo_server
     demo_agents
     say "Topology, as the server sees it"

@@ -77,7 +77,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await Page.GetByLabel("Nodes to drain").SelectOptionAsync("pve3");
         await Expect(Main).ToContainTextAsync("1 node, no time limit");
         await Inspect("by-hand-plan");
-        await Click("Empty pve3 now");
+        await Click("Drain pve3 now");
         await Move("pve3");
         await Move("pve3");
         await Expect(Main).ToContainTextAsync("You may upgrade and reboot pve3 now.");

@@ -44,6 +44,7 @@ internal sealed class Nanny : IContender
         string[] lines =
         [
             .. SettingsOfFirstHour(),
+            "nannyctl schedule delete security --yes", // the year only plays windows that install everything
             "nannyctl advisories enable", // the checklist's last item
             $"nannyctl notification target set owner --kind webhook --address {outside.Url}/messages",
             "nannyctl limit set default --backup-days 0", // the package's timer for the server's own backup does not run here

@@ -27,10 +27,10 @@ internal static class CampaignWords
         NodeStep.Preflight or NodeStep.Assess or NodeStep.Ready or NodeStep.LastLook => "check",
         NodeStep.PatchGuests => "update guests",
         NodeStep.Patch => "update node",
-        NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain => "migrate guests",
-        NodeStep.Reboot or NodeStep.Back => "restart",
+        NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain => "drain",
+        NodeStep.Reboot or NodeStep.Back => "reboot",
         NodeStep.CephRestart => "restart Ceph",
-        NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome => "migrate back",
+        NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome => "guests return",
         NodeStep.Settle => "verify",
         _ => null,
     };

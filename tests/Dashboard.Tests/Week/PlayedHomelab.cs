@@ -21,6 +21,7 @@ internal sealed class PlayedHomelab : PlayedFleet, IAsyncDisposable
 
     private readonly DataDirectory data = new();
     private readonly ConcurrentDictionary<string, StagedUpdate[]> pending = [];
+    private readonly Lock gate = new();
     private SetClock clock = null!;
     private ServerProcess server = null!;
     private SimulatedHost node = null!;
@@ -109,14 +110,33 @@ internal sealed class PlayedHomelab : PlayedFleet, IAsyncDisposable
         },
     };
 
-    private Task<JobReport>? Answer(string guest, Job job)
+    private void Change(string guest, Func<GuestSeen, GuestSeen> change)
+    {
+        lock (gate)
+        {
+            node.Played.Guests = [.. node.Played.Guests.Select(seen => seen.Name == guest ? change(seen) : seen)];
+        }
+    }
+
+    private Task<JobReport> Answer(string guest, Job job)
     {
         var report = new JobReport(job.Id, JobOutcome.Succeeded, null) { StartedAt = Now, CompletedAt = Now };
         ProbeResult[] failing = [new("tcp port 8096", "connection refused")];
+        if (job is PowerGuest power)
+        {
+            Change(guest, seen => seen with { Status = power.On ? GuestStatus.Running : GuestStatus.Stopped });
+            return Task.FromResult(report);
+        }
+
+        if (job is RollBackGuest)
+        {
+            down = null;
+            return Task.FromResult(report with { Evidence = new() { RolledBack = true, StillFailing = [] } });
+        }
+
         if (job is not PatchJob patch)
         {
-            var checkedAgain = report with { Evidence = new() { Failed = [], StillFailing = guest == down ? failing : [] } };
-            return job is RollBackGuest ? null : Task.FromResult(checkedAgain);
+            return Task.FromResult(report with { Evidence = new() { Failed = [], StillFailing = guest == down ? failing : [] } });
         }
 
         var all = pending.GetValueOrDefault(guest, []);
@@ -143,7 +163,7 @@ internal sealed class PlayedHomelab : PlayedFleet, IAsyncDisposable
 
         Installed.Enqueue((guest, patch));
         var snapshot = new RestorePoint(RestorePoint.NameFor(job.Id), Now) { Until = Now.AddDays(7) };
-        node.Played.Guests = [.. node.Played.Guests.Select(one => one.Name == guest ? one with { Snapshots = [snapshot] } : one)];
+        Change(guest, seen => seen with { Snapshots = [snapshot] });
         var evidence = new Evidence { Snapshot = snapshot, Before = [new(failing[0].Name)], Failed = [] };
         if (updates.FirstOrDefault(update => update.Name is Revertible) is { } culprit)
         {

@@ -118,6 +118,10 @@ public sealed class SingleNodeWeekTests
         await Play("hosts", At(5, 3));
 
         Assert.Single(lab.Done, work => work.Job is RebootHost);
+        var campaign = (await lab.Admin.Get("/api/campaigns")).Json[0];
+        await Visit($"/campaigns/{campaign.GetProperty("cluster")}/{campaign.GetProperty("id")}");
+        await Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync("pve1");
+        await Inspect("node-result");
         await Visit("/campaigns/new");
         await Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync("pve1");
         Assert.DoesNotMatch("(?i)votes|migrat|order of", await tab.Page.GetByRole(AriaRole.Main).InnerTextAsync());
@@ -149,7 +153,7 @@ public sealed class SingleNodeWeekTests
         await Expect(tab.Page.Locator("main .note")).ToHaveCountAsync(1);
         await Inspect("repair");
         await confirm.ClickAsync();
-        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Rolled back" })).ToBeVisibleAsync();
+        await lab.Until(() => lab.Admin.Get("/api/attention"), answer => answer.Text("headline") is not "jellyfin is down", "the repair");
     }
 
     private DateTimeOffset At(int day, int hour)

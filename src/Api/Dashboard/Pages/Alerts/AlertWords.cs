@@ -14,7 +14,7 @@ internal static class AlertWords
         ("ntfy", "ntfy",
             [("url", "Topic address", "Such as https://ntfy.sh/a-name-nobody-guesses"),
                 ("secret", "Token", "If it needs one. With a user: the password"), ("user", "User", "Empty with a token")]),
-        ("proxmox", "Through Proxmox", [("to", "Cluster", "Empty if there is one. Messages arrive there as system-mail.")]),
+        ("proxmox", "Through Proxmox", [("to", "Cluster", "Empty if there is one. Notifications arrive there as system-mail.")]),
         ("gotify", "Gotify", [("url", "Server address", null), ("secret", "Application token", null)]),
         ("slack", "Slack", [Hook]),
         ("discord", "Discord", [Hook]),

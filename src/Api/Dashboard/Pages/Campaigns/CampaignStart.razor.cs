@@ -108,7 +108,7 @@ public partial class CampaignStart
             var what = Cluster is { } one ? Show.Line(one.Name, 60) : Show.Count(picked.Count, "cluster");
             if (Asked.IsByHand)
             {
-                return Cluster is not null && plan is { Nodes: [var first, ..] } ? $"Empty {first.Node} now" : $"Start on {what} now";
+                return Cluster is not null && plan is { Nodes: [var first, ..] } ? $"Drain {first.Node} now" : $"Start on {what} now";
             }
 
             var later = StartAt is { } start ? CampaignWords.Clock(start, Clock.GetUtcNow(), Zone) : "later";
