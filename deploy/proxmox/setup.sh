@@ -378,7 +378,7 @@ turn_protection_on() {
     if [[ $state != *'"scope":"default"'* ]]; then
         say "Turning on snapshots before updates"
         ask_server /api/protections/default --header "@$work/token" --request PUT --header 'Content-Type: application/json' \
-            --data '{"method":"snapshot-or-backup"}' >/dev/null
+            --data '{"method":"snapshot-or-backup","revert":true}' >/dev/null
     fi
     mark protected
 }

@@ -110,7 +110,7 @@ public sealed class SetupScriptTests : IDisposable
 
         Assert.Matches(
             @"(?s)pct create 117 local:vztmpl/debian-13.*pct start 117.*signed-by.* https://packages.example/repo a2V5 "
-            + @".*""snapshot-or-backup"".*/api/protections/default.*user_code=OWN-CODE",
+            + @".*""snapshot-or-backup"",""revert"":true.*/api/protections/default.*user_code=OWN-CODE",
             Calls);
         Assert.Contains(
             $"install.sh --server https://192.0.2.7:8443 --key {Key} --authority {authority} --watch-only --update-commands --all-nodes "
