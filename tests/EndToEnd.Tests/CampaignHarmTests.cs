@@ -67,8 +67,7 @@ public sealed class CampaignHarmTests
         Assert.True($"{ended["status"]}" is "succeeded", $"{ended}");
         Assert.False(File.Exists($"{lab.Lab.RootOf("pve1")}/var/lib/lab-faults/pvestatd"));
 
-        var machines = (await lab.Server.Get("/api/agents")).AsArray();
-        var other = machines.Single(row => $"{row!["name"]}".StartsWith("pve2", StringComparison.Ordinal))!["id"];
+        var other = (await lab.Server.Get("/api/agents/pve2"))["id"];
         var check = await lab.Server.PatchToEnd($"{other}", "dry-run");
         Assert.Contains("pve-manager", $"{check["packages_held"]}", StringComparison.Ordinal);
     }

@@ -67,6 +67,13 @@ internal sealed class PlayedHomelab : PlayedFleet, IAsyncDisposable
     /// <summary>Jumps to a later time, at which the node connects again.</summary>
     public async Task SetClockTo(DateTimeOffset time)
     {
+        // If the last search for alerts found the node silent, the jump would turn that moment into hours.
+        await node.Report();
+        var reportedAt = Now.AddSeconds(2);
+        await Waiting.Until(
+            () => Admin.Get("/api/attention"),
+            answer => answer.Json.GetProperty("search").GetProperty("succeeded_at").GetDateTimeOffset() > reportedAt,
+            "a search for alerts");
         await SetClockFile(time);
         await Waiting.Until(
             () => new Caller(Url).Get("/healthz"),
@@ -74,6 +81,9 @@ internal sealed class PlayedHomelab : PlayedFleet, IAsyncDisposable
             "the new time");
         Admin = await new Caller(Url).SignIn("admin", Person.Password);
         await node.Connect();
+
+        // The timer of the daily checks doesn't notice a jump, and the nightly runs only check guests.
+        await Admin.Send("POST", "/api/patches", """{"agent_id":"pve1","mode":"dry-run"}"""u8.ToArray());
     }
 
     /// <summary>Lets time pass faster than it does, until a condition holds.</summary>

@@ -121,6 +121,7 @@ public sealed class SingleNodeWeekTests
         var campaign = (await lab.Admin.Get("/api/campaigns")).Json[0];
         await Visit($"/campaigns/{campaign.GetProperty("cluster")}/{campaign.GetProperty("id")}");
         await Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync("pve1");
+        Assert.DoesNotMatch("(?i)votes|migrat", await tab.Page.GetByRole(AriaRole.Main).InnerTextAsync());
         await Inspect("node-result");
         await Visit("/campaigns/new");
         await Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync("pve1");
