@@ -22,7 +22,7 @@ internal static class RestorePointViews
         }
         else
         {
-            var volumes = string.Join(", ", (guest.Seen.Disks ?? []).Select(disk => NameOf(disk.Path ?? disk.Key)));
+            var volumes = string.Join(", ", (guest.Seen.Disks ?? []).Select(disk => NameOf(disk.Path ?? disk.Key)).DefaultIfEmpty("disk"));
             kind = "snapshot";
             warning = $"The snapshot is {age} old. {guest.Name} is stopped at once, and loses all changes on {volumes} since then. "
                 + "Its Proxmox settings are rolled back too.";

@@ -1,6 +1,5 @@
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Groups;
-using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;

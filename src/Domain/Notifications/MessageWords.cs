@@ -32,7 +32,7 @@ public sealed record MessageWords(string Server, TimeZoneInfo Zone)
     public Message Test(string id, string person, DateTimeOffset now)
     {
         var text = $"This is NannyOrleans on {Server}. {Message.Line(person, 100)} has tested this target.";
-        return new(id, AlertLevel.Warning, "Test", [text, "Warnings are as loud as this message."], "/notifications", [])
+        return new(id, AlertLevel.Warning, "Test", [text, "This test has the priority of a warning."], "/notifications", [])
         {
             Since = now,
             IsTest = true,

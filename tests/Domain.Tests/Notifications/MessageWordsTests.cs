@@ -100,7 +100,7 @@ public sealed class MessageWordsTests
         Assert.Equal(AlertLevel.Warning, test.Severity);
         Assert.Equal(
             [
-                "Test", "This is NannyOrleans on nanny.example.org. admin has tested this target.", "Warnings are as loud as this message.",
+                "Test", "This is NannyOrleans on nanny.example.org. admin has tested this target.", "This test has the priority of a warning.",
                 $"On {Since}.",
             ],
             Said(test));
