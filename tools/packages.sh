@@ -83,7 +83,12 @@ words_of() { sed 's/\[[.]\]/./g; s/|/, /g' <<<"$1"; }
 certain() { awk -F ' *[|] *' '/^[|]/ { print $2, ($5 ~ /[Nn]anny/ ? $3 : ""), $4 }' | LC_ALL=C sort -u; }
 
 # Whether an npm package has a licence that is none for tests; prints which.
-unfree_generator() { jq -r '.packages | del(.[""]) | to_entries[] | "\(.key): \(.value.license // "not said")"' "${npm_locks[@]}" | grep -vE ": ($test_licences|ISC|Python-2[.]0)$"; }
+# The package "only" states its licence in its readme instead of its metadata.
+unfree_generator() {
+    jq -r '{ "node_modules/only@0.0.2": "MIT" } as $stated | .packages | del(.[""]) | to_entries[]
+        | "\(.key): \(.value.license // $stated[.key + "@" + .value.version] // "not said")"' "${npm_locks[@]}" |
+        grep -vE ": ($test_licences|ISC|Python-2[.]0)$"
+}
 
 # unfree LICENCES: whether a package in the tables has none of them; prints which.
 unfree() { grep -E '^[|]' | grep -vE "^[|] Package|^[|]---|[|] ($1) [|]"; }
