@@ -124,7 +124,7 @@ public abstract class BootOnceTests(EmulatedBootLoader vm) : IAsyncLifetime
     {
         const string Link = "/etc/systemd/network/10-renamed.link";
         await vm.Run($@"printf '[Match]\nKernelVersion={vm.New}\nOriginalName=eth0\n[Link]\nName=eth0np0\n' >{Link}");
-        await Arm();
+        await vm.Run($"NANNY_BOOT_SECONDS=30 {Script} arm {vm.New}"); // too short for a healthy boot on a busy machine
         await vm.Reboot();
 
         // On a busy machine, the new kernel has already given up by the time that a shell answers.

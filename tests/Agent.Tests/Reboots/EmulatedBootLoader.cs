@@ -25,8 +25,8 @@ public sealed class SystemdBoot : EmulatedBootLoader
 /// </summary>
 public abstract class EmulatedBootLoader() : EmulatedSystem("boot-loaders")
 {
-    /// <summary>The command of the script under test. It gives a boot 30 seconds to find its network.</summary>
-    public const string Script = "NANNY_BOOT_SECONDS=30 sh /lab/boot-once.sh";
+    /// <summary>The command of the script under test.</summary>
+    public const string Script = "sh /lab/boot-once.sh";
 
     public const string State = "/etc/nannyagent/boot-once";
 
