@@ -20,7 +20,7 @@ internal sealed class PrivatePostgres : IAsyncDisposable
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
     private readonly string directory = Directory.CreateTempSubdirectory("nanny-postgres-").FullName;
-    private readonly IReadOnlyDictionary<string, string> settings;
+    private readonly Dictionary<string, string> settings;
     private readonly ConcurrentDictionary<string, Lazy<Task>> templates = new(StringComparer.Ordinal);
     private readonly List<string> log = [];
     private string password = RandomNumberGenerator.GetHexString(32);

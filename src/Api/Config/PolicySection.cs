@@ -1,5 +1,4 @@
 using NannyOrleans.Api.Agents;
-using NannyOrleans.Api.Http;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.FeatureLevels;

@@ -27,7 +27,7 @@ internal sealed partial class RewindWatch(
             if (options.OnPostgres && generation is not null)
             {
                 // Grains would go on showing holds and settings that the database has lost.
-                await grains.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero).WaitAsync(stopping);
+                await grains.GetGrain<IManagementGrain>(0).ForceActivationCollection(TimeSpan.Zero, stopping).WaitAsync(stopping);
             }
         }
 

@@ -273,7 +273,7 @@ public sealed class BackupRetentionTests : IDisposable
         host.Files.Write("now", $"{now.ToUnixTimeSeconds()}");
 
         Assert.NotNull((await host.Save(weekly with { IsNightly = true }, 2)).Backup);
-        Assert.Equal(backups, Times().Count());
+        Assert.Equal(backups, Times().Length);
     }
 
     [Fact]

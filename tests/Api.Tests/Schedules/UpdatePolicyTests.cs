@@ -1,5 +1,3 @@
-using NannyOrleans.Api.Tests.Support;
-
 namespace NannyOrleans.Api.Tests.Schedules;
 
 public sealed class UpdatePolicyTests

@@ -348,7 +348,8 @@ public partial class AgentDetails
 
     private async Task Diagnose() => await Follow(await Client.Send(HttpMethod.Post, $"{Api}/diagnose", new { }), PageOfTask);
 
-    private Task SetPolicy(string? policy) => Do(HttpMethod.Patch, Api, new { update_policy = policy }, "The update policy is saved.");
+    private async Task SetPolicy(string? policy) =>
+        await Do(HttpMethod.Patch, Api, new { update_policy = policy }, "The update policy is saved.");
 
     private async Task Describe()
     {
