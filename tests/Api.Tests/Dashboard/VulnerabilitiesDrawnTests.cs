@@ -172,7 +172,7 @@ public sealed class VulnerabilitiesDrawnTests
 
         Assert.Equal(("Not checked", Mood.Unknown), Of(new(0, 0, 0, 0)));
         Assert.Equal(("2 machines are up to date", Mood.Unknown), Of(new(2, 0, 0, 1)));
-        Assert.Equal(("2 machines need attention", Mood.Bad), Of(new(1, 1, 1, 0)));
+        Assert.Equal(("2 machines affected", Mood.Bad), Of(new(1, 1, 1, 0)));
 
         (string, Mood) Of(VerdictCounts counts)
         {

@@ -155,7 +155,7 @@ internal static class LimitsPage
             new("Time for which a message collects similar alerts, by default", "NotificationRule.UsualWaitSeconds", "seconds"),
             new("The longest pause between two tries to send", "RetryPauses.Longest"),
         ],
-        ["Users and tokens"] =
+        ["People and tokens"] =
         [
             new("The shortest password", "PasswordLength.Least", "characters"),
             new("The longest password", "PasswordLength.Most", "characters"),

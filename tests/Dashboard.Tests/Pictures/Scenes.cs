@@ -30,7 +30,10 @@ internal static class Scenes
     {
         await fleet.AddCluster(
             "home",
-            new("pve1", new("caddy", "web"), new("pihole", "dns"), Nextcloud, new("vaultwarden", "web"), new("gitea"), new("mail")),
+            new("pve1", new("caddy", "web"), new("pihole", "dns"), Nextcloud, new("vaultwarden", "web"), new("gitea"), new("mail"))
+            {
+                MoreCapabilities = [Capability.Reverts],
+            },
             new("pve2", new("immich", "web"), new("jellyfin"), new("postgres", "db"), Paperless, new("grafana"), new("mosquitto"))
             {
                 Updates = [Manager, Kernel],

@@ -160,7 +160,7 @@ public sealed class OrderForm
         },
         new("drain", "Guests of a node that reboots", "migrate", OrderFieldKind.Choice, "What can't migrate is shut down.")
         {
-            Choices = [("migrate", "move"), ("shutdown", "shut down"), ("leave", "leave")],
+            Choices = [("migrate", "migrate"), ("shutdown", "shut down"), ("leave", "leave")],
         },
         new("remove_snapshots", "Snapshots that keep a guest from migrating", "false", OrderFieldKind.Switch, "Only those of NannyOrleans.")
         {

@@ -81,7 +81,7 @@ internal static class FleetWords
             return WithoutWork(facet, counts, "No fix is missing");
         }
 
-        var figure = Show.Count(counts.Urgent + counts.NeedsWork, "machine needs attention", "machines need attention");
+        var figure = Show.Count(counts.Urgent + counts.NeedsWork, "machine affected", "machines affected");
         var urgent = Counted(counts.Urgent, "has an exploited one", "have an exploited one");
         return facet with { Figure = figure, Detail = Sentences(urgent, NotChecked(counts)) };
     }
@@ -102,7 +102,7 @@ internal static class FleetWords
             return WithoutWork(facet, counts, "Nothing newer");
         }
 
-        var needingWork = Show.Count(counts.NeedsWork, "machine needs attention", "machines need attention");
+        var needingWork = Show.Count(counts.NeedsWork, "machine is behind", "machines are behind");
         return facet with { Figure = needingWork, Detail = NotChecked(counts) };
     }
 
