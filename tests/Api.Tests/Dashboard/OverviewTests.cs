@@ -99,6 +99,7 @@ public sealed class OverviewTests
             "/api/summary" => new(200, Encoding.UTF8.GetBytes(Unchecked)),
             _ when path.StartsWith(failing, StringComparison.Ordinal) => new(503, []),
             "/api/attention" => new(200, Encoding.UTF8.GetBytes($$"""{"search":{{search}},"problem":{{problem}},"items":[]}""")),
+            "/api/last-report" => new(200, [.. """{"report":null}"""u8]),
             "/api/topology" => new(200, [.. """{"clusters":[],"standalone":[]}"""u8]),
             _ => new(200, [.. "[]"u8]),
         }));
