@@ -72,7 +72,8 @@ public sealed class CampaignFaultTests
             Assert.Equal("1\n", await lab.Lab.InHost(host, "grep -c ' status installed proxmox-kernel-6.17.4-2-pve-signed' /var/log/dpkg.log"));
         }
 
-        Assert.Equal(Walked.Length, (await lab.Server.Get("/api/reboots")).AsArray().Count);
+        var reboots = (await lab.Server.Get("/api/reboots")).AsArray().Select(task => $"{task}");
+        Assert.Equal(Walked.Length, reboots.Count(task => !task.Contains("not rebooted: ", StringComparison.Ordinal)));
     }
 
     private static async Task AnUpgradeThatFailsHaltsIt(CampaignLab lab, string id, Dictionary<string, string> boots)
@@ -106,7 +107,11 @@ public sealed class CampaignFaultTests
     {
         await lab.At(id, "pve2", "patch");
         await lab.At(id, "pve2", "reboot");
-        await lab.Server.Until(() => lab.Lab.Verb("referee"), log => log.Contains(" pve2 off (reboot)", StringComparison.Ordinal), "pve2 to go down");
+
+        // The agent asks Ceph once more, and refuses without an answer. The server then checks all conditions again, and retries.
+        await lab.Server.Until(
+            () => lab.Lab.Verb("referee"), log => log.Contains(" pve2 off (reboot)", StringComparison.Ordinal), "pve2 to go down",
+            Waiting.Limit * 3);
         await lab.Lab.KillAgent("pve5");
         await lab.Lab.Verb("host", "pve5", "off");
         await lab.Lab.Verb("host", "pve2", "on"); // it only took long
