@@ -111,6 +111,6 @@ public sealed class RebootCheckTests
         });
 
         Assert.Equal(JobOutcome.Succeeded, entry.End!.Outcome);
-        Assert.EndsWith("could not be checked before the restart: no answer", entry.End.Warning);
+        Assert.EndsWith("did not answer before the reboot: no answer", entry.End.Warning);
     }
 }
