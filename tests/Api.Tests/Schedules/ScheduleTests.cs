@@ -43,7 +43,11 @@ public sealed partial class ScheduleTests(OwnFleet own) : IClassFixture<OwnFleet
     {
         release.TrySetResult(true);
         fleet.AtWork = _ => Task.FromResult(true);
-        string[] paths = ["schedules/s", "schedules/t", "schedules/guests", "schedules/hosts", "schedules/restarts", "freezes/f", "pause"];
+        string[] paths =
+        [
+            "schedules/s", "schedules/t", "schedules/guests", "schedules/hosts", "schedules/restarts", "schedules/security", "freezes/f",
+            "pause",
+        ];
         foreach (var path in paths)
         {
             await Admin.Send("DELETE", $"/api/{path}");
