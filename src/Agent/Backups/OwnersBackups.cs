@@ -27,7 +27,7 @@ internal sealed class OwnersBackups(PveGuest guest)
     private static readonly TimeSpan LongestJobWait = TimeSpan.FromHours(1);
 
     private readonly PveNode node = guest.Node;
-    private readonly BackupJobs jobs = new(guest.Node.Host, guest.Node.Name, guest.Node.Reads, guest.Node.Clock);
+    private readonly BackupJobs jobs = guest.Node.BackupJobs;
 
     /// <summary>When our own backup of the guest ended, whose log says nothing about the owner's job.</summary>
     public DateTimeOffset? OwnBackupEnded { get; set; }

@@ -140,12 +140,14 @@ internal static partial class RunCommand
             UsesBuiltIn = config.WatchOnly,
         };
         NodeName? node = whyMachine is null ? credentials.Node : null;
+        var entry = ContainerEntry.Choose(host, config.ContainerProbe);
         var patches = new PatchHandler(host, node, terminal.Reads, scripts, clock, loggers.CreateLogger<PatchHandler>())
         {
             RunsUpdateCommands = config.UpdateCommands,
+            HelperEntry = entry,
         };
         var vms = new PatchVmHandler(host, patches, clock, loggers.CreateLogger<PatchVmHandler>());
-        var pve = node is { } name ? new PveNode(host, name, terminal.Reads, clock, stopping) : null;
+        var pve = node is { } name ? new PveNode(host, name, terminal.Reads, clock, stopping) { Entry = entry } : null;
         using var drains = pve is null || config.WatchOnly ? null : new DrainKeeper(pve, journal, loggers.CreateLogger<DrainKeeper>());
         var reboots = new RebootHostHandler(host, node is not null, clock, loggers.CreateLogger<RebootHostHandler>())
         {

@@ -127,6 +127,10 @@ internal sealed class GuestSnapshots(GuestType type, string text, GuestConf? par
     public static string? Obstacle(GuestConf conf, IReadOnlyList<StorageCfg>? storages) =>
         Danger(conf) ?? conf.Disks.Select(disk => ObstacleOf(disk, storages)).OfType<string>().FirstOrDefault();
 
+    /// <summary>True for a container whose storages all support snapshots, so that Proxmox VE doesn't have to be asked.</summary>
+    public bool IsKnownToSupportSnapshots(IReadOnlyList<StorageCfg> storages) => type is GuestType.Lxc && Conf.Disks is not []
+        && Conf.Disks.All(disk => TypeOf(disk, storages) is "lvmthin" or "zfspool" or "rbd");
+
     /// <summary>Why we make no snapshot of the guest though Proxmox VE would; null when nothing is against it.</summary>
     public static string? Danger(GuestConf conf)
     {

@@ -16,6 +16,12 @@ internal sealed record PveNode(Host Host, NodeName Name, BoundedReads Reads, Tim
 
     public BackupLedger Backups => new(Host);
 
+    /// <summary>The owner's backup jobs. Copies of this record share them, so that Proxmox VE isn't asked again for each guest.</summary>
+    public BackupJobs BackupJobs { get; } = new(Host, Name, Reads, Clock);
+
+    /// <summary>How health checks enter containers.</summary>
+    public ContainerEntry Entry { get; init; } = ContainerEntry.Pct;
+
     public Task<T> Read<T>(Func<T> read) => Reads.Read(Host.At("/etc/pve"), read, Stopping);
 
     public async Task<IReadOnlyList<StorageCfg>> Storages() =>

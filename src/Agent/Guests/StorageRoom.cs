@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using NannyOrleans.Agent.Jobs;
-using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -18,6 +17,8 @@ internal sealed class StorageRoom : IDisposable
     public const long GiB = 1L << 30;
     public const long Reserve = 5 * GiB;
     public const long Growth = 2 * GiB;
+
+    private const double FullMetadataPercent = 80;
 
     private readonly ConcurrentDictionary<string, string[]> growing = [];
 
@@ -39,6 +40,11 @@ internal sealed class StorageRoom : IDisposable
     /// <summary>Null for a storage that is active and tells no figures, as a Backup Server does to a token for one namespace.</summary>
     public static async Task<(long Free, long Total)?> IfTold(PveNode node, string storage)
     {
+        if (await PoolSpace.Read(node, storage) is { } pool)
+        {
+            return (pool.Free, pool.Total);
+        }
+
         var status = await node.Ask($"storage/{storage}/status");
         if (!IsSet(status, "active"))
         {
@@ -126,16 +132,16 @@ internal sealed class StorageRoom : IDisposable
     // Full metadata stops a thin pool as full data does.
     private static async Task CheckMetadata(PveNode node, string storage)
     {
-        var sections = ConfigSection.Parse(await node.Text("/etc/pve/storage.cfg"));
-        if (sections.FirstOrDefault(section => section.Id == storage) is not { Type: "lvmthin" } thin)
+        var thinPool = (await node.Storages()).FirstOrDefault(one => one.Name == storage)?.ThinPool;
+        if (thinPool is null || await PoolSpace.Read(node, storage) is { MetadataPercent: < FullMetadataPercent })
         {
             return;
         }
 
         foreach (var pool in Items(await node.Ask("disks/lvmthin")))
         {
-            if (Text(pool, "lv") == thin["thinpool"] && Text(pool, "vg") == thin["vgname"]
-                && Number(pool, "metadata_used") < Number(pool, "metadata_size") * 0.8)
+            if ($"{Text(pool, "vg")}/{Text(pool, "lv")}" == thinPool
+                && Number(pool, "metadata_used") < Number(pool, "metadata_size") * FullMetadataPercent / 100)
             {
                 return;
             }

@@ -64,7 +64,7 @@ internal sealed class MachineObserver(Host host, PveGuest? guest, ProtectionOrde
         GuestType? type = guest is null ? null : (await guest.Read()).Type;
         string[] command = type switch
         {
-            GuestType.Lxc => ["pct", "exec", $"{guest!.Vmid}", "--", .. script],
+            GuestType.Lxc => [.. guest!.Node.Entry.BuildPrefix(guest.Vmid), .. script],
             GuestType.Qemu => ["qm", "guest", "exec", $"{guest!.Vmid}", "--timeout", $"{seconds}", "--", .. script],
             _ => script,
         };

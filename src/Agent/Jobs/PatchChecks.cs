@@ -156,13 +156,18 @@ internal static class PatchChecks
     /// <param name="job">The job.</param>
     /// <param name="isHost">Whether this machine is a Proxmox VE host.</param>
     /// <param name="runsUpdateCommands">Whether the agent's configuration says <c>update_commands: true</c>.</param>
-    public static IReadOnlyList<string> Command(PatchJob job, bool isHost, bool runsUpdateCommands = false)
+    /// <param name="helperEntry">How the download before a snapshot and the surveys of a repair enter a container.</param>
+    public static IReadOnlyList<string> Command(
+        PatchJob job, bool isHost, bool runsUpdateCommands = false, ContainerEntry? helperEntry = null)
     {
+        var isHelper = job is { Mode: PatchMode.DryRun, Fetches: true } or { Stage: "survey" };
+        var entry = (isHelper ? helperEntry : null) ?? ContainerEntry.Pct;
+
         // Not every Linux has ionice; there the I/O priority follows from the niceness.
         var isGentle = job.Gentle || job.KeepDownloadUntil is not null;
         List<string> command = isGentle ? ["nice", "-n", "19"] : [];
         command.AddRange(isGentle && isHost && job is not PatchVm ? ["ionice", "-c", "3"] : []);
-        command.AddRange(job is PatchGuest { Vmid: var vmid } ? ["pct", "exec", vmid.ToString(), "--"] : []);
+        command.AddRange(job is PatchGuest { Vmid: var vmid } ? entry.BuildPrefix(vmid) : []);
         command.AddRange(
         [
             "env", "-i", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LANG=C.UTF-8",

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
+using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -18,6 +19,9 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
 
     /// <summary>Whether the agent's configuration says <c>update_commands: true</c>.</summary>
     public bool RunsUpdateCommands { get; init; }
+
+    /// <summary>How runs that only prepare an installation or a revert enter a container; null for <c>pct exec</c>.</summary>
+    public ContainerEntry? HelperEntry { get; init; }
 
     /// <summary>What comes before the job begins.</summary>
     public PatchPreparation Preparation =>
@@ -65,7 +69,7 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
             // Durable before anything runs: after this line the job is never started again, whatever happens.
             var started = entry.Start(host.BootId());
             Log.Starting(logger, entry.Id, job.Target?.ToString() ?? "this machine");
-            var command = PatchChecks.Command(job, node is not null, RunsUpdateCommands);
+            var command = PatchChecks.Command(job, node is not null, RunsUpdateCommands, HelperEntry);
             if (await entry.Run.Start(host, script, command, job.Script.Sha256) is { } problem)
             {
                 var left = await Stopped.StopAgain(job, entry, stopping);

@@ -45,7 +45,8 @@ internal static class PatchVerdict
 
     private static Cause NotStarted(PatchJob job, int exitCode, string stderr)
     {
-        if (job is PatchGuest { Vmid: var vmid } && HasLine(stderr, $"container '{vmid}' not running!"))
+        var isUnknownToLxc = stderr.Contains("Connection refused - Failed to get init pid", StringComparison.Ordinal);
+        if (job is PatchGuest { Vmid: var vmid } && (isUnknownToLxc || HasLine(stderr, $"container '{vmid}' not running!")))
         {
             return new(JobCode.ContainerNotRunning, "container not running");
         }

@@ -18,7 +18,7 @@ internal sealed record BackupRun(BackupJob Job, DateTimeOffset At, DateTimeOffse
 
 /// <summary>
 /// Asks Proxmox VE for the owner's backup jobs on this node, and when they run. An answer is kept until the jobs change or the run is
-/// past. Whatever can't be found out throws an <see cref="UnreadableException"/>. Not for use from two places at once.
+/// past. Whatever can't be found out throws an <see cref="UnreadableException"/>. Callers with the same question share one command.
 /// </summary>
 internal sealed class BackupJobs(Host host, NodeName node, BoundedReads reads, TimeProvider clock)
 {
@@ -32,8 +32,9 @@ internal sealed class BackupJobs(Host host, NodeName node, BoundedReads reads, T
     private static readonly TimeSpan Frequent = TimeSpan.FromHours(2);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<string, DateTimeOffset[]> runs = [];
-    private (string Files, JsonElement Rows) listed = (string.Empty, default);
+    private readonly Lock gate = new();
+    private readonly Dictionary<string, KnownTimes> runs = [];
+    private (string Files, Task<JsonElement>? Rows) listed = (string.Empty, null);
 
     /// <summary>Lists the jobs that are enabled and run on this node.</summary>
     public async Task<BackupJob[]> Enabled(CancellationToken cancellationToken) =>
@@ -48,13 +49,9 @@ internal sealed class BackupJobs(Host host, NodeName node, BoundedReads reads, T
             return [];
         }
 
-        if (listed.Files != files)
-        {
-            listed = (files, await Ask(["/cluster/backup"], cancellationToken));
-        }
-
+        var rows = await GetRows(files).WaitAsync(cancellationToken);
         var pools = UserCfg.Pools(await Read("user.cfg", cancellationToken));
-        return [.. Items(listed.Rows).Select(row => new BackupJob(row, pools))];
+        return [.. Items(rows).Select(row => new BackupJob(row, pools))];
     }
 
     /// <summary>Lists the next run of each of some jobs, the earliest first. A run counts until its task must have shown.</summary>
@@ -63,7 +60,7 @@ internal sealed class BackupJobs(Host host, NodeName node, BoundedReads reads, T
         var next = new List<BackupRun>();
         foreach (var job in (await Enabled(cancellationToken)).Where(counts))
         {
-            var times = await TimesOf(job["schedule"] ?? string.Empty, cancellationToken);
+            var times = await GetTimes(job["schedule"] ?? string.Empty).WaitAsync(cancellationToken);
             if (times is not [])
             {
                 next.Add(new(job, times[0], times.Length > 1 ? times[1] : null));
@@ -88,18 +85,41 @@ internal sealed class BackupJobs(Host host, NodeName node, BoundedReads reads, T
         }
     }
 
-    private async Task<DateTimeOffset[]> TimesOf(string schedule, CancellationToken cancellationToken)
+    private Task<JsonElement> GetRows(string files)
     {
-        var since = clock.GetUtcNow() - StartDelay;
-        if (runs.TryGetValue(schedule, out var known) && (known is [] || known[0] > since))
+        lock (gate)
         {
-            return known;
-        }
+            if (listed.Files != files || listed.Rows is not { IsFaulted: false })
+            {
+                listed = (files, Ask(["/cluster/backup"]));
+                runs.Clear();
+            }
 
+            return listed.Rows;
+        }
+    }
+
+    private Task<DateTimeOffset[]> GetTimes(string schedule)
+    {
+        lock (gate)
+        {
+            var since = clock.GetUtcNow() - StartDelay;
+            var zone = new FileInfo(host.At("/etc/localtime")).LinkTarget;
+            if (!runs.TryGetValue(schedule, out var known) || !known.IsValid(since, zone))
+            {
+                known = runs[schedule] = new(since, zone, AskForTimes(schedule, since));
+            }
+
+            return known.Times;
+        }
+    }
+
+    private async Task<DateTimeOffset[]> AskForTimes(string schedule, DateTimeOffset since)
+    {
         string[] question =
             ["/cluster/jobs/schedule-analyze", "--schedule", schedule, "--iterations", "2", "--starttime", $"{since.ToUnixTimeSeconds()}"];
         var times = new List<DateTimeOffset>();
-        foreach (var row in Items(await Ask(question, cancellationToken)))
+        foreach (var row in Items(await Ask(question)))
         {
             if (Number(row, "timestamp") is not { } seconds || seconds is < 0 or > uint.MaxValue)
             {
@@ -109,15 +129,17 @@ internal sealed class BackupJobs(Host host, NodeName node, BoundedReads reads, T
             times.Add(DateTimeOffset.FromUnixTimeSeconds(seconds));
         }
 
-        return runs[schedule] = [.. times];
+        return [.. times];
     }
 
     private async Task<string> Read(string file, CancellationToken cancellationToken) =>
         await reads.Read(host.At("/etc/pve"), () => HaFiles.Text(host, $"/etc/pve/{file}"), cancellationToken) + "\n";
 
-    private async Task<JsonElement> Ask(string[] question, CancellationToken cancellationToken)
+    private async Task<JsonElement> Ask(string[] question)
     {
-        var end = await new Programs(host).Run("pvesh", ["get", .. question, "--output-format", "json"], Limit, 4 << 20, cancellationToken);
+        // No caller may cancel it, because others may be waiting for the same answer.
+        string[] arguments = ["get", .. question, "--output-format", "json"];
+        var end = await new Programs(host).Run("pvesh", arguments, Limit, 4 << 20, CancellationToken.None);
         if (end.Problem is { } problem)
         {
             throw Unknown(problem);
@@ -135,4 +157,17 @@ internal sealed class BackupJobs(Host host, NodeName node, BoundedReads reads, T
     }
 
     private static UnreadableException Unknown(string reason) => new($"the backup jobs are not known: {reason}");
+
+    private sealed record KnownTimes(DateTimeOffset Since, string? Zone, Task<DateTimeOffset[]> Times)
+    {
+        public bool IsValid(DateTimeOffset since, string? zone)
+        {
+            if (since < Since || zone != Zone)
+            {
+                return false;
+            }
+
+            return !Times.IsCompleted || (Times.IsCompletedSuccessfully && Times.Result.All(time => time > since));
+        }
+    }
 }

@@ -19,6 +19,9 @@ internal sealed record StorageCfg(string Name, string Type, IReadOnlyList<string
     /// <summary>The dataset below which a local ZFS storage has its volumes; null for others.</summary>
     public string? Dataset { get; private init; }
 
+    /// <summary>The pool of an LVM-thin storage, as <c>VG/POOL</c>; null for others.</summary>
+    public string? ThinPool { get; private init; }
+
     /// <summary>Whether a ZFS storage makes the disks of VMs without reserving their size.</summary>
     public bool Sparse { get; private init; }
 
@@ -67,6 +70,7 @@ internal sealed record StorageCfg(string Name, string Type, IReadOnlyList<string
     {
         Nodes = section["nodes"] is null ? null : section.List("nodes"),
         Dataset = section.Type is "zfspool" ? section["pool"] : null,
+        ThinPool = section.Type is "lvmthin" ? $"{section["vgname"]}/{section["thinpool"]}" : null,
         Sparse = section.IsOn("sparse"),
         Path = section["path"],
         Server = section["server"],

@@ -213,14 +213,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
             throw new StepException(danger);
         }
 
-        var kind = file.Type is GuestType.Qemu ? "qemu" : "lxc";
-        var feature = await node.Ask($"{kind}/{guest.Vmid}/feature", "--feature", "snapshot");
-        if (!LenientJson.IsSet(feature, "hasFeature"))
-        {
-            var obstacle = GuestSnapshots.Obstacle(file.Conf, await node.Storages());
-            throw new StepException(obstacle ?? "one of its storages can't take snapshots");
-        }
-
+        await ThrowIfSnapshotsAreUnsupported(file);
         using var wanted = CancellationTokenSource.CreateLinkedTokenSource(node.Stopping, progress.Cancelled);
         var sizes = await ZfsSize.Ask(new(node.Host), cost.ZfsVolumes, wanted.Token);
         await room.UntilEnough(node, file.Storages, cost with { ZfsSizes = sizes }, progress.WaitsFor, wanted.Token);
@@ -237,6 +230,22 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         }
 
         return await guest.Command("snapshot", name, "--description", description);
+    }
+
+    private async Task ThrowIfSnapshotsAreUnsupported(GuestSnapshots file)
+    {
+        var storages = await node.Storages();
+        if (file.IsKnownToSupportSnapshots(storages))
+        {
+            return;
+        }
+
+        var kind = file.Type is GuestType.Qemu ? "qemu" : "lxc";
+        var feature = await node.Ask($"{kind}/{guest.Vmid}/feature", "--feature", "snapshot");
+        if (!LenientJson.IsSet(feature, "hasFeature"))
+        {
+            throw new StepException(GuestSnapshots.Obstacle(file.Conf, storages) ?? "one of its storages can't take snapshots");
+        }
     }
 
     // After the wait for other guests the window may have closed.

@@ -42,6 +42,11 @@ internal sealed class ThinPools(LabHost host)
 
     public Answer List(string[] words)
     {
+        if (words is ["--noheadings", "--units", "b", "--nosuffix", "--options", "lv_size,data_percent,metadata_percent", var pool])
+        {
+            return DescribePool(pool);
+        }
+
         if (words is not ["--noheadings", "--separator", ":", "--units", "b", "--nosuffix", "--options", Fields])
         {
             return Answer.Dies(255, $"nanny-lab: `lvs {string.Join(' ', words)}` is not in this lab");
@@ -88,11 +93,24 @@ internal sealed class ThinPools(LabHost host)
         return null;
     }
 
-    private string PoolLine(ConfigSection storage)
+    private Answer DescribePool(string pool)
+    {
+        var storage = Storages.ReadFile(host.EtcPve).FirstOrDefault(section => $"{section["vgname"]}/{section["thinpool"]}" == pool);
+        if (storage is null || new Backups(host).Storage(storage.Id)?.Total is not { } size)
+        {
+            return Answer.Dies(Failed, $"  Failed to find logical volume \"{pool}\"");
+        }
+
+        return Answer.Says($"  {size} {FormatPercentages(storage, ' ')}\n");
+    }
+
+    private string PoolLine(ConfigSection storage) =>
+        $"{storage["vgname"]}:{storage["thinpool"]}::{FormatPercentages(storage, ':')}:{100 << 20}";
+
+    private string FormatPercentages(ConfigSection storage, char separator)
     {
         var metadata = storage["lab-metadata"]?.TrimEnd('M') ?? "10";
-        var data = DataPercent(storage.Id).ToString("0.00", CultureInfo.InvariantCulture);
-        return $"{storage["vgname"]}:{storage["thinpool"]}::{data}:{metadata}.00:{100 << 20}";
+        return string.Create(CultureInfo.InvariantCulture, $"{DataPercent(storage.Id):0.00}{separator}{metadata}.00");
     }
 
     private double DataPercent(string storage) =>
