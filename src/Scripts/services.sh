@@ -682,7 +682,11 @@ watch_started_units() {
     done
 }
 
-let_services_settle() { for _ in 1 2 3 4 5 6 7 8 9 10; do [ -n "$stopping" ] || sleep 1; done; }
+# The agent recognises this line (PatchVerdict.cs), and lets the next guest start in the meantime.
+let_services_settle() {
+    printf 'nanny-patch: waiting to see that the services stay up\n' >&2
+    for _ in 1 2 3 4 5 6 7 8 9 10; do [ -n "$stopping" ] || sleep 1; done
+}
 
 look_at_unit() {
     read_unit "$service" || unit_state=unknown unit_step=unknown unit_result=unknown unit_restarts=0

@@ -58,7 +58,10 @@ public sealed class SiloOptions
     [Range(1, 3)]
     public int ProbeSeconds { get; set; } = 1;
 
-    /// <summary>How many guests of one host are updated at the same time.</summary>
+    /// <summary>
+    /// How many guests of one host are updated at the same time. By default, up to four more may be waiting for their health checks after
+    /// the installation. If you set a value, those guests count too.
+    /// </summary>
     [Range(1, 64)]
     public int GuestJobsAtOnce { get; set; } = 4;
 

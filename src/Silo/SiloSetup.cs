@@ -112,7 +112,11 @@ public static class SiloSetup
             });
             silo.Services.AddSerializer(Wire.AddWire);
             silo.AddTelemetry(builder.Configuration);
-            silo.Services.Configure<NodeOptions>(nodes => nodes.GuestJobsAtOnce = options.GuestJobsAtOnce);
+            silo.Services.Configure<NodeOptions>(nodes =>
+            {
+                nodes.GuestJobsAtOnce = options.GuestJobsAtOnce;
+                nodes.IsLimitStrict = !string.IsNullOrEmpty(builder.Configuration["Silo:GuestJobsAtOnce"]);
+            });
             silo.Services.Configure<CheckOptions>(checks => checks.Rhythm = rhythm);
         });
         if (database is not null && !withGateway)

@@ -12,6 +12,9 @@ internal sealed record JobProgress(Action Running, Action<string> WaitsFor, Acti
     /// <summary>To be called when a job with steps begins one of them.</summary>
     public Action<StepProgress> Steps { get; init; } = _ => { };
 
+    /// <summary>To be called when the installation is over and the guest is only watched. <see cref="Running"/> takes that back.</summary>
+    public Action Settling { get; init; } = () => { };
+
     /// <summary>True when a cancel only keeps a script from starting, and does not end one that has started.</summary>
     public bool RunsToItsEnd { get; init; }
 }

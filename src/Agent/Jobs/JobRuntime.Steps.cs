@@ -70,6 +70,11 @@ internal sealed partial class JobRuntime
             steps = steps with { Detail = waiting.StartsWith("waiting", StringComparison.Ordinal) ? waiting : $"waiting for {waiting}" };
         }
 
-        return new(entry.Id, JobOutcome.Running, Detail: null) { StartedAt = entry.Started?.At, Steps = steps };
+        return new(entry.Id, JobOutcome.Running, Detail: null)
+        {
+            StartedAt = entry.Started?.At,
+            Steps = steps,
+            IsSettling = settling.ContainsKey(entry.Id),
+        };
     }
 }

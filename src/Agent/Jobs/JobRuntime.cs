@@ -19,6 +19,7 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     private readonly Channel<JobOutput> output = Channel.CreateBounded<JobOutput>(
         new BoundedChannelOptions(OutputsWaiting) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true });
     private readonly ConcurrentDictionary<JobId, string> waitsFor = [];
+    private readonly ConcurrentDictionary<JobId, bool> settling = [];
     private readonly Dictionary<JobId, CancellationTokenSource> cancels = [];
     private readonly Dictionary<Vmid, Task> queues = [];
     private readonly List<Task> looks = [];
@@ -406,6 +407,7 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     private void Unwatch(JobId id)
     {
         waitsFor.TryRemove(id, out _);
+        settling.TryRemove(id, out _);
         lock (gate)
         {
             watched.Remove(id);
@@ -479,6 +481,7 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
         () =>
         {
             waitsFor.TryRemove(entry.Id, out _);
+            settling.TryRemove(entry.Id, out _);
             due.Writer.TryWrite(new(entry.Id, JobOutcome.Running));
         },
         what =>
@@ -490,6 +493,13 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
         cancelled)
     {
         Steps = steps => NoteSteps(entry, steps),
+        Settling = () =>
+        {
+            if (settling.TryAdd(entry.Id, true))
+            {
+                due.Writer.TryWrite(new(entry.Id, JobOutcome.Running));
+            }
+        },
     };
 
     private const int OutputsWaiting = 32;

@@ -10,6 +10,9 @@ internal static class PatchVerdict
     /// <summary>The first line a catalogue script writes to standard error: from here on it is the script that speaks.</summary>
     public const string Marker = "nanny-patch: started";
 
+    /// <summary>The line with which a script begins to watch the services that it has restarted.</summary>
+    public const string SettlingMarker = "nanny-patch: waiting to see that the services stay up";
+
     /// <summary>Judges a run that has an exit code: why it failed, or null when it succeeded.</summary>
     /// <param name="job">The job.</param>
     /// <param name="exitCode">What it exited with.</param>
@@ -24,7 +27,7 @@ internal static class PatchVerdict
 
         var last = LastLines(stderr, Said);
         last.RemoveRange(0, last.LastIndexOf(Marker) + 1);
-        last.RemoveAll(line => line.StartsWith(StepReporter.Marker, StringComparison.Ordinal));
+        last.RemoveAll(line => line is SettlingMarker || line.StartsWith(StepReporter.Marker, StringComparison.Ordinal));
         var words = last is [] ? null : PlainText.Of(string.Join("; ", last), Longest);
         return exitCode switch
         {

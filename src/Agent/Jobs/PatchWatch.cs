@@ -35,7 +35,7 @@ internal sealed partial class PatchWatch(Host host, TimeSpan grace, TimeProvider
             if (watched >= nextOutput)
             {
                 // Whoever watches reads it no faster than this; each piece is a message to the server.
-                output.Read(progress.Output);
+                output.Read(piece => PassOn(piece, progress));
                 nextOutput = watched + OutputPeriod;
             }
 
@@ -94,6 +94,15 @@ internal sealed partial class PatchWatch(Host host, TimeSpan grace, TimeProvider
             }
 
             await Wait(run, watched, progress, ending, stopping);
+        }
+    }
+
+    private static void PassOn(JobOutput piece, JobProgress progress)
+    {
+        progress.Output(piece);
+        if (piece.Channel is OutputChannel.StandardError && piece.Text.Contains(PatchVerdict.SettlingMarker, StringComparison.Ordinal))
+        {
+            progress.Settling();
         }
     }
 

@@ -182,6 +182,7 @@ internal sealed class ProbeAfter : IUpdateStep
         var end = update.Installation.End!;
         var before = update.Evidence.Before!;
         var hostRestarted = await update.StartAfterBoot();
+        update.Progress.Settling();
         var probed = await update.Checker.CheckAfter(before, isBooting: hostRestarted, only);
         var restarted = probed.Restarted;
 

@@ -79,13 +79,16 @@ public static class BatchTurns
 
     /// <summary>
     /// Lists the targets that may start, in order. A schedule gives a host only as much as it runs at once: the rest can still be
-    /// withdrawn, and a person's request does not queue behind it.
+    /// withdrawn, and a person's request does not queue behind it. As on the host, up to as many <paramref name="settling"/> updates again
+    /// don't count.
     /// </summary>
     public static IEnumerable<BatchTarget> Next(
-        BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, IReadOnlyDictionary<JobId, string> waits, int perHost)
+        BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, IReadOnlyDictionary<JobId, string> waits, int perHost,
+        IReadOnlySet<JobId>? settling = null)
     {
-        var load = batch.Targets.Where(target => IsAlive(target, statuses)).Select(target => target.Via).OfType<NodeKey>()
-            .CountBy(host => host).ToDictionary();
+        var load = GroupAliveByHost(batch, statuses).ToDictionary(
+            alive => alive.Key,
+            alive => alive.Count() - Math.Min(perHost, alive.Count(target => settling?.Contains(target.Operation) is true)));
         foreach (var target in batch.Targets.Where(target => target.Step is BatchStep.Waiting && !waits.ContainsKey(target.Operation)))
         {
             if (target.Via is not { } host || (load[host] = load.GetValueOrDefault(host) + 1) <= perHost)
@@ -94,6 +97,20 @@ public static class BatchTurns
             }
         }
     }
+
+    /// <summary>Lists the running targets that would let another one start if they were settling.</summary>
+    public static IEnumerable<BatchTarget> ListBlocking(
+        BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses, IReadOnlyDictionary<JobId, string> waits, int perHost)
+    {
+        var wanted = batch.Targets.Where(target => target.Step is BatchStep.Waiting && !waits.ContainsKey(target.Operation))
+            .Select(target => target.Via).ToHashSet();
+        return GroupAliveByHost(batch, statuses).Where(alive => wanted.Contains(alive.Key) && alive.Count() < 2 * perHost)
+            .SelectMany(alive => alive).Where(target => StatusOf(target, statuses) is OperationStatus.Running);
+    }
+
+    private static IEnumerable<IGrouping<NodeKey, BatchTarget>> GroupAliveByHost(
+        BatchState batch, IReadOnlyDictionary<string, OperationStatus> statuses) =>
+        batch.Targets.Where(target => target.Via is not null && IsAlive(target, statuses)).GroupBy(target => target.Via!);
 
     private static DateTimeOffset StartBy(BatchState batch, BatchTarget target) =>
         target.StartBy ?? batch.Order!.StartBy ?? batch.CreatedAt + GroupLine.LongestWait;

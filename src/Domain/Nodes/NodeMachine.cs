@@ -101,6 +101,12 @@ public static class NodeMachine
         // Each write is one the agent waits for. Of its words only the first changes what is sent from now on, and the last one's entry is
         // about to be closed; the operation stores all of them. That a restart has begun is stored too: from then on the server waits for its end.
         var entry = Find(node, report.Id);
+        if (entry is { Job.Target: not null, Operation.Work: WorkKind.Install } && report.Outcome is JobOutcome.Running
+            && report.IsSettling != IsSettling(entry))
+        {
+            return Replace(node, entry with { LastOutcome = report.Outcome, Agent = agent, HeardAt = now, Waits = report.IsSettling });
+        }
+
         // That one waits for a lock, and that it does not any more, decides about the next one's turn.
         var begins = (entry?.Job is RebootHost or RebootGuest || entry?.Waits is true) && report.Outcome is JobOutcome.Running;
         if (entry is { Waits: false, LastOutcome: null or JobOutcome.Accepted, Job: not SideJob }
@@ -113,6 +119,9 @@ public static class NodeMachine
             ? node
             : node with { Outbox = [.. node.Outbox.Select(known => known == entry ? entry with { LastOutcome = report.Outcome, Agent = agent, HeardAt = now, Waits = false } : known)] };
     }
+
+    /// <summary>True for an update that has finished installing, and gives up its slot on the host while it watches its guest.</summary>
+    public static bool IsSettling(OutboxEntry entry) => entry is { Waits: true, LastOutcome: JobOutcome.Running };
 
     /// <summary>
     /// Restarts that should have ended by now. Those that have begun, and of the host's own those that a silent agent has taken: it begins them
@@ -212,8 +221,8 @@ public static class NodeMachine
             waiting += entry.Waits && entry.Job is not SideJob && entry.Job.Target is not null ? 1 : 0;
         }
 
-        // A job that waits for a lock, perhaps for hours, holds none of the host's places; but no more of them than there are places, as they
-        // may all be let go at once.
+        // A job that waits for a lock or is settling holds none of the host's slots. That applies to no more jobs than there are slots,
+        // because they may all go on at once.
         var free = guestsAtOnce - (guests - waiting) - Math.Max(0, waiting - guestsAtOnce);
         var freeDiagnoses = DiagnosesAtOnce - diagnoses;
         foreach (var entry in node.Outbox)

@@ -70,7 +70,7 @@ public sealed record OutboxEntry(Job Job, OperationRecord Operation, JobOutcome?
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHeld { get; init; }
 
-    /// <summary>Whether the agent has it and waits for something, such as a lock, before it starts.</summary>
+    /// <summary>Whether the agent has it and only waits: for a lock before it starts, or for its services to settle afterwards.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Waits { get; init; }
 

@@ -12,6 +12,7 @@ internal sealed class JobReportHandler(
     VmUpdateCoordinator vmUpdates,
     JobResultRecorder results,
     JobDispatcher dispatcher,
+    NodeOptions options,
     TimeProvider clock)
 {
     /// <inheritdoc cref="INodeGrain.TakeReport"/>
@@ -24,6 +25,7 @@ internal sealed class JobReportHandler(
             await store.Reload();
         }
 
+        report = report with { IsSettling = report.IsSettling && !options.IsLimitStrict };
         var outcome = NodeMachine.Report(store.State, agent, report, clock.GetUtcNow());
         if (outcome.IsRefused)
         {

@@ -93,7 +93,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
 
         // Handling calls
         queue = new(store, inventory, connection, scripts, holds, rebootChecks, dispatcher, results, options.Value, grains, clock);
-        reports = new(store, new PackageListExtractor(lists, logger), vmUpdates, results, dispatcher, clock);
+        reports = new(store, new PackageListExtractor(lists, logger), vmUpdates, results, dispatcher, options.Value, clock);
         lifecycle = new(store, connection, rollbackGate, abandoned, dispatcher, audit, clock, logger);
     }
 

@@ -47,6 +47,10 @@ public sealed record JobReport(JobId Id, JobOutcome Outcome, string? Detail)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepProgress? Steps { get; init; }
 
+    /// <summary>True while a running update has finished installing, and only watches whether its guest stays healthy.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSettling { get; init; }
+
     /// <summary>The script's exit code; null when it did not run to its end.</summary>
     public int? ExitCode { get; init; }
 
