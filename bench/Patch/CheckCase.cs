@@ -35,7 +35,7 @@ internal static class CheckCase
     {
         using var server = await BenchServer.Start();
         await using var host = await LabHost.Up(1);
-        host.Replace("pct", Contenders.Pct(host));
+        host.ChargeForCommands();
         await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30);
         using var guests = new Guests(host, 1);
         var repository = ("REPOSITORY", Path.Combine(guests.Directory, "repository"));

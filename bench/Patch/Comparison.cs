@@ -52,7 +52,7 @@ internal static class Comparison
 
     private static async Task<Ours> Connect(BenchServer server, LabHost host, string clone)
     {
-        host.Replace("pct", Contenders.Pct(host));
+        host.ChargeForCommands();
         await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30, clone);
         var version = new Ours(server, host);
         await version.Ready(Containers);

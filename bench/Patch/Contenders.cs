@@ -12,22 +12,6 @@ internal sealed class Contenders(LabHost host, string directory, int atOnce)
 
     private const string Clean = "env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin DEBIAN_FRONTEND=noninteractive";
 
-    // The system's own: the lab's stands before it on the search path and is a script that looks where the container is.
-    private const string Attach = "/usr/bin/lxc-attach -P \"$LXC\"";
-
-    /// <summary>
-    /// `pct exec VMID [--keep-env 0|1] -- COMMAND` without the lab's start of .NET: what is measured is us. It counts calls as the lab's would be counted.
-    /// </summary>
-    public static string Pct(LabHost host) => $"""
-        #!/bin/sh
-        echo "pct $*" >> '{host.Calls}'
-        vmid=$2 environment=--keep-env
-        shift 2
-        while [ "$1" != -- ]; do [ "$1" != --keep-env ] || [ "$2" != 0 ] || environment=--clear-env; shift; done
-        exec /usr/bin/lxc-attach -P '{host.LxcPath}' -n "$vmid" "$environment" "$@"
-
-        """;
-
     /// <summary>Where the base of the containers is, with the Python that Ansible's modules need. Made once on a machine; for all contenders.</summary>
     public static async Task<string> PythonBase()
     {
@@ -45,7 +29,7 @@ internal sealed class Contenders(LabHost host, string directory, int atOnce)
 
     /// <summary>Runs commands without single quotes in some containers, side by side.</summary>
     public Task InEach(int[] ids, string commands) =>
-        Shell.Run($"printf '%s\\n' {Words(ids)} | xargs -P {atOnce} -I % {Attach} -n % -- {Clean} sh -c '{commands}'", host);
+        Shell.Run($"printf '%s\\n' {Words(ids)} | xargs -P {atOnce} -I % pct exec % -- {Clean} sh -c '{commands}'", host);
 
     /// <summary>Ansible as people run it: its module <c>apt</c>, over a connection of its own to each container, facts gathered, all settings Ansible's own.</summary>
     public Task AnsibleApt(int[] ids) => Ansible(
@@ -68,7 +52,7 @@ internal sealed class Contenders(LabHost host, string directory, int atOnce)
           connection: local
           gather_facts: false
           tasks:
-            - raw: /usr/bin/lxc-attach -P {host.LxcPath} -n {"{{ inventory_hostname }}"} -- {Clean} sh -c '{Upgrade}'
+            - raw: pct exec {"{{ inventory_hostname }}"} -- {Clean} sh -c '{Upgrade}'
 
         """);
 

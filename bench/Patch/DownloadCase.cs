@@ -16,7 +16,7 @@ internal sealed class DownloadCase(LabHost host, Guests guests, LargeUpdates upd
     {
         using var server = await BenchServer.Start(("Silo__GuestJobsAtOnce", $"{atOnce}"));
         await using var host = await LabHost.Up(containers, await Contenders.PythonBase());
-        host.Replace("pct", Contenders.Pct(host));
+        host.ChargeForCommands();
         await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30);
         using var guests = new Guests(host, containers);
         var updates = new LargeUpdates(host, guests, megabytes);

@@ -10,19 +10,20 @@ internal sealed class LargeUpdates(LabHost host, Guests guests, int megabytes)
 
     private const string MakeRepository = """
         set -e
-        mkdir "$REPOSITORY"
+        mkdir -p "$REPOSITORY"
         cd "$REPOSITORY"
         for name in $NAMES; do
             mkdir -p "../$name/DEBIAN" "../$name/usr/share/$name"
             head -c "$BYTES" /dev/urandom >"../$name/usr/share/$name/content"
-            cp /bin/sleep "../$name/usr/share/$name/server"
+            cp "$PROGRAM" "../$name/usr/share/$name/server"
             printf 'Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: bench\nDescription: bench\n' "$name" "$VERSION" \
                 >"../$name/DEBIAN/control"
             chmod -R u=rwX,go=rX "../$name"
             dpkg-deb -Znone --root-owner-group --build "../$name" "${name}_${VERSION}_all.deb"
         done
-        dpkg-scanpackages . >Packages
+        dpkg-scanpackages --multiversion . >Packages
         printf 'Date: %s\nSHA256:\n %.64s %s Packages\n' "$(LC_ALL=C date -Ru)" "$(sha256sum Packages)" "$(stat -c %s Packages)" >Release
+        printf 'Label: Debian\nVersion: 13\nSuite: stable\n' >>Release # only updates of a stable release are reverted
         """;
 
     /// <summary>The directory of the repository.</summary>
@@ -33,9 +34,10 @@ internal sealed class LargeUpdates(LabHost host, Guests guests, int megabytes)
 
     private long ContentBytes => megabytes * 1_000_000L / Names.Length;
 
-    public Task Make() => Shell.Run(
-        MakeRepository, host, ("REPOSITORY", Repository), ("NAMES", string.Join(' ', Names)), ("VERSION", NewVersion),
-        ("BYTES", ContentBytes.ToString(CultureInfo.InvariantCulture)));
+    public Task Make() => Publish(NewVersion, "/bin/sleep");
+
+    /// <summary>Adds later versions whose program fails at once.</summary>
+    public Task MakeBad() => Publish("100.0", "/bin/false");
 
     /// <summary>Every package has its new version and its content, by the container's own files.</summary>
     public void MustBeInstalled(int[] ids, string contender)
@@ -62,4 +64,8 @@ internal sealed class LargeUpdates(LabHost host, Guests guests, int megabytes)
             throw new InvalidOperationException("The download has installed packages.");
         }
     }
+
+    private Task<string> Publish(string version, string program) => Shell.Run(
+        MakeRepository, host, ("REPOSITORY", Repository), ("NAMES", string.Join(' ', Names)), ("VERSION", version), ("PROGRAM", program),
+        ("BYTES", ContentBytes.ToString(CultureInfo.InvariantCulture)));
 }

@@ -11,9 +11,6 @@ internal sealed class Ours(BenchServer server, LabHost host)
     private Dictionary<int, string> known = [];
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Proxmox VE's own commands that were started for one patch of one guest.</summary>
-    public double PveCommandsPerPatch { get; private set; } = double.NaN;
-
     /// <summary>Seconds of CPU that the server's process has spent on patches.</summary>
     public double Server { get; private set; }
 
@@ -41,25 +38,20 @@ internal sealed class Ours(BenchServer server, LabHost host)
     /// <summary>One batch, from the request to the moment the server has the last result.</summary>
     public Task Patch(int[] ids) => Batch(ids, new { agent_ids = ids.Select(id => known[id]), mode = "apply" });
 
-    /// <summary>The same with a snapshot, the probes, and restarts of services.</summary>
-    public Task PatchProtected(int[] ids) => Batch(
-        ids,
-        new { agent_ids = ids.Select(id => known[id]), mode = "apply", protection = new { method = "snapshot" }, restart_services = true });
-
     /// <summary>The same for a check.</summary>
     public Task Check(int[] ids) => Batch(ids, new { agent_ids = ids.Select(id => known[id]), mode = "dry-run" });
 
     /// <summary>The same for the download before a window.</summary>
     public Task Download(int[] ids) => Batch(ids, new { agent_ids = ids.Select(id => known[id]), mode = "dry-run", download = true });
 
-    /// <summary>Counts what <paramref name="work"/>, a patch of so many guests, starts.</summary>
-    public async Task CountCalls(Func<Task> work, int guests)
+    /// <summary>Returns how many Proxmox commands <paramref name="work"/> starts for each guest.</summary>
+    public async Task<double> CountCalls(Func<Task> work, int guests)
     {
         var before = host.CallsSoFar().Count;
         await work();
         var calls = host.CallsSoFar().Skip(before).ToArray();
-        PveCommandsPerPatch = calls.Length / (double)guests;
         Figures.Say($"{calls.Length} of Proxmox VE's commands for {guests} guests: {string.Join(", ", calls.CountBy(call => string.Join(' ', call.Split(' ').Take(2))).Select(call => $"{call.Value} x {call.Key}"))}");
+        return calls.Length / (double)guests;
     }
 
     private async Task Batch(int[] ids, object request)

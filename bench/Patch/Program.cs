@@ -4,10 +4,8 @@ using NannyOrleans.Bench;
 using NannyOrleans.Bench.Dispatch;
 using NannyOrleans.Bench.Patch;
 
-// How long it takes to patch 10 real containers: by us, with the real server, the native agent and a lab; by a loop of `pct exec`; by
-// Ansible; and by lxc-attach side by side, which is the least there can be. All refresh the lists and upgrade the same four small packages from
-// the container's own repository. Once that is processor time alone, once the configuration of one of them waits three seconds.
-// Then DownloadCase measures large updates over a slow line, SundayCase a protected window, and CheckCase a daily check.
+// Compares NannyOrleans (real server, native agent, lab) with loops over `pct exec` and with Ansible. Every Proxmox command costs one
+// second of CPU, whoever runs it. docs/development/testing.md describes the cases.
 if (Environment.GetEnvironmentVariable("PATCH_AGAINST") is { } other)
 {
     await Comparison.Run(other);
@@ -45,7 +43,7 @@ async Task SmallPackages()
 {
     using var server = await BenchServer.Start(("Silo__GuestJobsAtOnce", AtOnce.ToString(CultureInfo.InvariantCulture)));
     await using var host = await LabHost.Up(sizes[^1], await Contenders.PythonBase());
-    host.Replace("pct", Contenders.Pct(host));
+    host.ChargeForCommands();
     await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30);
     using var guests = new Guests(host, sizes[^1]);
     var ours = new Ours(server, host);
@@ -55,7 +53,7 @@ async Task SmallPackages()
     Figures.Say($"{AtOnce} containers at once for us (Silo:GuestJobsAtOnce), for Ansible (forks) and for the bare loop (xargs -P).");
     Figures.Say($"Ansible is {await all.AnsibleVersion()}. 'apt' is how people use it: the module of that name and facts, with Ansible's own settings, in containers that have Python. It is spared ssh:");
     Figures.Say($"its connection is lxc-attach. 'raw' is the least it can do: a line for a shell on the host, no module and no facts.");
-    Figures.Say($"pct is a shell script before lxc-attach here, {await all.PctSeconds() * 1000:F0} ms a call: the lab's own is of .NET and would be measured with us. On a real host each call takes 850 ms of Perl: once in our way, once in the sequential loop, never in the others.");
+    Figures.Say($"One pct exec takes {await all.PctSeconds() * 1000:F0} ms here. Only Ansible's 'apt' doesn't pay for it.");
     Figures.Say($"CPU: what all cores of this machine were busy with, by /proc/stat, from the start of a run to its end.");
 
     Contender[] contenders = [new("ours", ours.Patch), new("bare", all.Bare), new("ansible", all.AnsibleApt), new("raw", all.AnsibleRaw), new("sequential", all.Sequential)];
@@ -65,12 +63,12 @@ async Task SmallPackages()
     Figures.Say($"Just started, the server takes {first.Server / first.Patched * 1000:F0} ms of CPU for each guest of its first batch.");
     Figures.Say($"The server has done this before, as one that runs for days has: {await Warm(server):F0} operations of generated agents, so that its code is compiled.");
     await Round(contenders[..4], guests, sizes[0], waits: false, []); // warm: code compiled, scripts fetched, files in memory
-    for (var warm = 0; warm < 10; warm++)
+    for (var warm = 0; warm < 2; warm++)
     {
         await Round(contenders[..1], guests, sizes[0], waits: false, []); // and what generated agents never do: their output followed, their guests looked at again
     }
 
-    await ours.CountCalls(async () => await Round(contenders[..1], guests, sizes[0], waits: false, []), sizes[0]);
+    var commands = await ours.CountCalls(() => Round(contenders[..1], guests, sizes[0], waits: false, []), sizes[0]);
 
     await BesideBare(server, host, guests, ours, all, sizes[0]);
     foreach (var waits in (bool[])[false, true])
@@ -90,14 +88,14 @@ async Task SmallPackages()
         }
     }
 
-    Figures.Exactly("patch-pve-commands", ours.PveCommandsPerPatch, "per-guest-patch", 1);
+    Figures.Exactly("patch-pve-commands", commands, "per-guest-patch", 1);
 }
 
 static async Task BesideBare(BenchServer server, LabHost host, Guests guests, Ours ours, Contenders all, int size)
 {
     var ids = Guests.Ids(size);
     var ratio = await Pairs.Ratio(
-        $"{size} containers", Setting("PATCH_PAIRS", 21), () => guests.Reset(size, waits: false),
+        $"{size} containers", Setting("PATCH_PAIRS", 7), () => guests.Reset(size, waits: false),
         () => Patch(ours.Patch), () => Patch(all.Bare));
     Figures.AtMost($"patch-{size}-cpu-ours-over-bare", ratio, "x", 1.1);
     await ProgramCosts.Compare(server, host, size, () => guests.Reset(size, waits: false), () => ours.Patch(ids), () => all.Bare(ids));

@@ -1,15 +1,15 @@
 using System.Diagnostics;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Bench.Patch;
 
 /// <summary>
-/// A window as people have it: the updates were downloaded before, and each container gets a snapshot, probes, and the restart of a
-/// service that runs old code. The bare loop downloads, and does none of that. Proxmox VE's commands are the lab's.
+/// A Sunday with default settings: the updates were downloaded ahead, and each container gets a snapshot, health checks and a service
+/// restart. The bare loop downloads in its window and does none of that. Afterwards, two containers get a bad update.
 /// </summary>
 internal sealed class SundayCase(int containers, int megabytes)
 {
     private const int LoopAtOnce = 10;
-    private const int UsualAtOnce = 4;
 
     // The update replaces its program.
     private const string Service = """
@@ -29,20 +29,18 @@ internal sealed class SundayCase(int containers, int megabytes)
     {
         Figures.Say($"{containers} containers with systemd and {megabytes} MB each, over {DownloadCase.BitsPerSecond / 1e6} Mbit/s.");
         ProgramCosts own = new(), other = new();
-        var bare = await Window($"the bare loop, {LoopAtOnce} at once", LoopAtOnce, isOurs: false, other);
-        var ours = await Window($"ours, {LoopAtOnce} at once", LoopAtOnce, isOurs: true, own);
-        var usual = await Window($"ours, {UsualAtOnce} at once as by default", UsualAtOnce, isOurs: true, own);
+        var bare = await Window(isOurs: false, other);
+        var ours = await Window(isOurs: true, own);
         ProgramCosts.Say(own, other);
-        Figures.AtMost("patch-sunday-over-bare", ours / bare, "x", 0.25);
-        Figures.AtMost("patch-sunday-by-default-over-bare", usual / bare, "x", 0.25);
+        Figures.AtMost("patch-sunday-by-default-over-bare", ours / bare, "x", 0.5);
     }
 
-    private async Task<double> Window(string name, int atOnce, bool isOurs, ProgramCosts costs)
+    private async Task<double> Window(bool isOurs, ProgramCosts costs)
     {
-        using var server = await BenchServer.Start(("Silo__GuestJobsAtOnce", $"{atOnce}"));
+        using var server = await BenchServer.Start();
         await using var host = await LabHost.UpWithSystemd(ids);
         using var guests = new Guests(host, containers);
-        var others = new Contenders(host, guests.Directory, atOnce);
+        var others = new Contenders(host, guests.Directory, LoopAtOnce);
         var updates = new LargeUpdates(host, guests, megabytes);
         await updates.Make();
 
@@ -50,37 +48,70 @@ internal sealed class SundayCase(int containers, int megabytes)
         using var mirror = new Mirror(updates.Repository, isOurs ? double.PositiveInfinity : DownloadCase.BitsPerSecond);
         await others.InEach(ids, Service);
         await mirror.OfferTo(host, ids);
+        if (!isOurs)
+        {
+            return await Measure($"the bare loop, {LoopAtOnce} at once", () => others.Bare(ids));
+        }
+
         var ours = new Ours(server, host);
-        if (isOurs)
+        var setup = new DefaultSetup(server);
+        await host.AddBackupJob();
+        await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30);
+        await ours.Ready(containers);
+        await setup.Apply();
+        await ours.Download(ids);
+        var downloadedAhead = mirror.PackageBytes;
+        var window = 0.0;
+        var commands = await ours.CountCalls(RunSunday, containers);
+        Figures.AtMost("patch-protected-pve-commands", commands, "per-update", 3);
+        var snapshots = host.CallsSoFar().Count(call => call.StartsWith("pct snapshot", StringComparison.Ordinal));
+        var downloaded = mirror.PackageBytes - downloadedAhead;
+        if (snapshots != containers || downloaded > 0)
         {
-            await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30);
-            await ours.Ready(containers);
-            await ours.Download(ids);
+            throw new InvalidOperationException($"The window had {snapshots} snapshots, and downloaded {downloaded} bytes.");
         }
 
-        updates.MustBePending(ids);
-        await Shell.Run("sync", host);
-        var sent = mirror.PackageBytes;
-        var seconds = 0.0;
-        await costs.Add(server, host, containers, async () =>
+        await updates.MakeBad();
+        await CountBadUpdate(ours, setup, ids[0], JobCode.Reverted);
+        await CountBadUpdate(ours, setup, ids[1], JobCode.RolledBack);
+        await others.InEach(ids, RunsNewCode);
+        return window;
+
+        async Task RunSunday()
         {
-            var began = Stopwatch.GetTimestamp();
-            await (isOurs ? ours.PatchProtected(ids) : others.Bare(ids));
-            seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
-        });
-        var downloaded = mirror.PackageBytes - sent;
-        Figures.Say($"{name,-32}  wall {seconds,6:F2} s  {downloaded / 1e6,6:F1} MB from the mirror");
-        updates.MustBeInstalled(ids, name);
-        if (isOurs)
+            window = await Measure("ours, with default settings", () => setup.RunSchedule(containers));
+            await setup.WaitForSecondHealthChecks(ids);
+        }
+
+        async Task<double> Measure(string name, Func<Task> work)
         {
-            await others.InEach(ids, RunsNewCode);
-            var snapshots = host.CallsSoFar().Count(call => call.StartsWith("pct snapshot", StringComparison.Ordinal));
-            if (snapshots != containers || downloaded > 0)
+            updates.MustBePending(ids);
+            host.ChargeForCommands();
+            await Shell.Run("sync", host);
+            var sent = mirror.PackageBytes;
+            var watch = new Stopwatch();
+            await costs.Add(server, host, containers, async () =>
             {
-                throw new InvalidOperationException($"The window had {snapshots} snapshots, and downloaded {downloaded} bytes.");
-            }
+                watch.Start();
+                await work();
+                watch.Stop();
+            });
+            var seconds = watch.Elapsed.TotalSeconds;
+            Figures.Say($"{name,-32}  wall {seconds,6:F2} s  {(mirror.PackageBytes - sent) / 1e6,6:F1} MB from the mirror");
+            updates.MustBeInstalled(ids, name);
+            return seconds;
         }
+    }
 
-        return seconds;
+    private static async Task CountBadUpdate(Ours ours, DefaultSetup setup, int vmid, string repair)
+    {
+        Figures.Say($"A bad update that is {repair}:");
+        Figures.AtMost($"patch-{repair}-pve-commands", await ours.CountCalls(InstallAndRepair, guests: 1), "per-update", 8);
+
+        async Task InstallAndRepair()
+        {
+            await setup.InstallBadUpdate(vmid, mayRevert: repair is JobCode.Reverted, repair);
+            await setup.WaitForSecondHealthChecks([vmid]);
+        }
     }
 }

@@ -6,6 +6,10 @@ namespace NannyOrleans.Bench;
 internal sealed class LabHost : IAsyncDisposable
 {
     private const string Host = "pve1";
+
+    // It counts CPU time, so it takes longer on busy cores, as a real command does. perf lists it under its new name.
+    private const string BurnOneSecond = """perl -e '$0 = "Proxmox"; until ((times)[0] + (times)[1] >= 1) { $n++ for 1 .. 10000 }'""";
+
     private static readonly string[] Places = ["usr/sbin", "usr/bin"];
     private readonly string directory = Path.Combine(Path.GetTempPath(), $"nb-{Environment.ProcessId}-{Guid.NewGuid():N}"[..20]);
     private LabAgent? agent;
@@ -78,6 +82,14 @@ internal sealed class LabHost : IAsyncDisposable
     /// <summary>Puts another <c>pct</c> before the lab's: for measuring the agent and not the lab.</summary>
     public void Replace(string program, string script) => Executable(Path.Combine(directory, "bin", program), script);
 
+    /// <summary>Makes each of Proxmox VE's commands use one second of CPU, because the lab's own start at once.</summary>
+    public void ChargeForCommands() => CountCalls(BurnOneSecond);
+
+    /// <summary>Gives the owner a daily backup job for all guests, which is not due for another twelve hours.</summary>
+    public Task AddBackupJob() => File.WriteAllTextAsync(
+        $"{Root}/etc/pve/jobs.cfg",
+        $"vzdump: daily\n\tschedule {DateTime.UtcNow.AddHours(12).Hour}:00\n\tall 1\n\tenabled 1\n\tstorage backup-nas\n");
+
     public async ValueTask DisposeAsync()
     {
         if (agent is not null)
@@ -90,14 +102,15 @@ internal sealed class LabHost : IAsyncDisposable
     }
 
     // Before the lab's own commands on the PATH: a line for each call, then the call itself.
-    private void CountCalls()
+    private void CountCalls(string cost = "")
     {
         foreach (var command in PveCommands)
         {
             var real = Places.Select(place => $"{Root}/{place}/{command}").FirstOrDefault(File.Exists);
             if (real is not null)
             {
-                Executable(Path.Combine(directory, "bin", command), $"#!/bin/sh\necho \"{command} $*\" >> '{Calls}'\nexec '{real}' \"$@\"\n");
+                var script = $"#!/bin/sh\necho \"{command} $1 $2\" >> '{Calls}'\n{cost}\nexec '{real}' \"$@\"\n";
+                Executable(Path.Combine(directory, "bin", command), script);
             }
         }
     }
