@@ -144,6 +144,7 @@ public sealed class GoldenTests
             Source = "release",
             UpgradeProtection = new() { Method = ProtectionMethod.Backup, Storage = "pbs" },
         }),
+        ["job-report.settling.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Running, null) { IsSettling = true }),
         ["job-report.steps.json"] = (typeof(JobReport), new JobReport(Id, JobOutcome.Running, null)
         {
             Steps = new(["Download", "Install"], 1, 50, "Installing all other packages"),

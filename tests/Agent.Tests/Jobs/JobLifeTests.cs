@@ -1,3 +1,5 @@
+using System.Text;
+using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -52,6 +54,41 @@ public sealed class JobLifeTests : IAsyncLifetime
             "exec 100 -- env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 timeout -k 10 600 sh -s -- --dry-run --exclude nginx,linux-*\n",
             host.Read("pct.calls"),
             StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(PatchMode.DryRun, "lxc-attach", "yes")]
+    [InlineData(PatchMode.DryRun, "pct", "no")]
+    [InlineData(PatchMode.Apply, "lxc-attach", "no")]
+    public async Task A_download_may_bypass_pct_but_an_installation_never_does(PatchMode mode, string setting, string isDirect)
+    {
+        host.Write("etc/nannyagent/config.yml", $"api_url: {server.Url}\ncontainer_probe: {setting}\n");
+        host.Command("pct", Marker + "echo ${ATTACHED_DIRECTLY:-no}");
+        await using var agent = await Connected();
+
+        await server.Send(RunningAgent.Job(server.Script("apt-update.sh", Marker), mode: mode) with { Fetches = true });
+
+        Assert.Equal($"{isDirect}\n", (await server.NextEnd("the end")).StandardOutput);
+    }
+
+    [Fact]
+    public async Task A_job_reports_that_it_is_settling_while_its_script_waits_for_services()
+    {
+        await using var agent = await Connected();
+        var services = Encoding.UTF8.GetString(BuiltInScripts.Read("services.sh"));
+        var wait = $"sleep() {{ until [ -e {host.Directory}/settled ]; do command sleep 0.1; done; }}\nlet_services_settle\nexit 3";
+        await server.Send(RunningAgent.Job(server.Script("apt-update.sh", Marker + services + wait)));
+
+        JobReport report;
+        do
+        {
+            report = await server.NextReport("the wait for services");
+        }
+        while (!report.IsSettling);
+
+        Assert.Equal(JobOutcome.Running, report.Outcome);
+        host.Write("settled", "");
+        Assert.Equal("exit code 3", (await server.NextEnd("the end")).Detail);
     }
 
     [Fact]

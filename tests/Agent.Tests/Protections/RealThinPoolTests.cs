@@ -151,6 +151,8 @@ public sealed class RealThinPoolTests(EmulatedMachine machine) : IClassFixture<E
               */lvmthin) echo '[{"vg":"pve","lv":"{{pool}}","metadata_size":{{metadataSize}},"metadata_used":{{metadataUsed}}}]' ;;
             esac
             """);
+        var direct = await PoolSpace.Read(host.Node, "thin");
+        Assert.Equal((size - used, size), (direct?.Free, direct?.Total));
         return await StorageRoom.Of(host.Node, "thin");
     }
 }

@@ -59,6 +59,7 @@ public sealed class RealZfsTests(EmulatedZfs machine) : IClassFixture<EmulatedZf
         await Guest(Volume, "scsi0: zfs:vm-100-disk-0,size=12G\n");
         var before = await Number("available", "tank/guests");
         Assert.InRange(before, 6 * StorageRoom.GiB, 8 * StorageRoom.GiB);
+        Assert.InRange((await PoolSpace.Read(host.Node, "zfs"))!.Free, before - MiB, before + MiB);
 
         Assert.Null((await host.Seen()).NoSnapshot);
         Assert.Null((await host.Save()).Unprotected);

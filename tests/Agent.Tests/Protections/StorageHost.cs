@@ -70,7 +70,9 @@ internal sealed class StorageHost : IDisposable
         Files.Command("pvesm", """echo "pvesm $*" >>$root/calls""");
         Files.Command("lxc-unfreeze", """echo "lxc-unfreeze $*" >>$root/calls""");
         Files.Command("zfs", "exit 2");
+        Files.Command("lvs", "exit 5");
         Files.Command("pvesh", """
+            echo "$2" >>$root/questions
             case $1:$2 in
               set:*) echo "pvesh $*" >>$root/calls ;;
               */feature) echo '{"hasFeature":1}' ;;

@@ -27,6 +27,7 @@ public sealed class LabHost : IDisposable
         File.CreateSymbolicLink(Path.Combine(Bin, "pveversion"), $"{AppContext.BaseDirectory}Fixtures/programs/pveversion.sh");
         File.CreateSymbolicLink(Path.Combine(Bin, "qm"), $"{AppContext.BaseDirectory}Fixtures/programs/silent.sh");
         File.CreateSymbolicLink(Path.Combine(Bin, "pct"), $"{AppContext.BaseDirectory}Fixtures/programs/silent.sh");
+        File.CreateSymbolicLink(Path.Combine(Bin, "lxc-attach"), $"{AppContext.BaseDirectory}Fixtures/programs/lxc-attach.sh");
         Host = new Host(Directory, SearchPath);
     }
 

@@ -371,6 +371,19 @@ public sealed class NodeMachineTests
     }
 
     [Fact]
+    public void A_settling_update_frees_its_slot_but_not_its_guest_and_takes_the_slot_back_for_a_repair()
+    {
+        var node = NodeMachine.Assign(Registered with { Outbox = [Entry(1, vmid: 101), Entry(2, vmid: 101), Entry(3, vmid: 103)] }, 1);
+        var settling = new JobReport(Id(1), JobOutcome.Running, null) { IsSettling = true };
+
+        node = NodeMachine.Report(Heard(node, JobOutcome.Running), Agent, settling, Noon).Value!;
+
+        Assert.Equal([1, 3], Due(node, guestsAtOnce: 1));
+        Assert.Same(node, NodeMachine.Report(node, Agent, settling, Noon).Value);
+        Assert.Equal([1], Due(Heard(node, JobOutcome.Running), guestsAtOnce: 1));
+    }
+
+    [Fact]
     public void Neither_a_patch_nor_what_a_replaced_agent_had_is_overdue()
     {
         var node = Registered with { Outbox = [Entry(1) with { Agent = Agent, LastOutcome = JobOutcome.Running }, Entry(2) with { Job = new RebootHost(Id(2), 60), Agent = OtherAgent, LastOutcome = JobOutcome.Running }] };

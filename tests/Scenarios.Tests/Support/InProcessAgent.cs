@@ -103,6 +103,8 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
 
     public Task Close(string reason) => Task.CompletedTask;
 
+    public Task ReportSettling(Job job) => Report(new(job.Id, JobOutcome.Running, null) { IsSettling = true });
+
     // The work itself does not count as activity: it may take hours of the fleet's clock.
     private async Task Answer(Job job)
     {

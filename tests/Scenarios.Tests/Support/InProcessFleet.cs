@@ -52,6 +52,7 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
     private readonly ConcurrentQueue<Exception> failures = [];
     private Activity activity = new();
     private string postgres = "";
+    private string? guestJobsAtOnce;
     private string updateChecks = "";
     private IHost silo = null!;
     private Task ticking = Task.CompletedTask;
@@ -79,9 +80,9 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
     public bool Watches { get; set; }
 
     /// <summary>Starts it on SQLite, or on this PostgreSQL database.</summary>
-    public static async Task<InProcessFleet> Start(string postgres = "", string updateChecks = "off")
+    public static async Task<InProcessFleet> Start(string postgres = "", string updateChecks = "off", string? guestJobsAtOnce = null)
     {
-        var fleet = new InProcessFleet { postgres = postgres, updateChecks = updateChecks };
+        var fleet = new InProcessFleet { postgres = postgres, updateChecks = updateChecks, guestJobsAtOnce = guestJobsAtOnce };
         await fleet.StartSilo();
         return fleet;
     }
@@ -252,6 +253,7 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
             builder.Configuration[$"Advisories:{feed}Url"] = ""; // whoever switches downloads on reaches no publisher
         }
 
+        builder.Configuration["Silo:GuestJobsAtOnce"] = guestJobsAtOnce;
         builder.AddSilo(
             new() { DataDirectory = data.Path, Postgres = postgres, Port = 0, UpdateChecks = updateChecks }, withGateway: false);
         builder.Services.AddSingleton(services =>
