@@ -28,7 +28,7 @@ public abstract class EmulatedSystem(string name) : IAsyncLifetime
     private const string Client = """
         #!/bin/sh
         cd "$(dirname "$0")" || exit
-        exec 3<port.out
+        exec 3<>port.out
         [ $# -eq 0 ] || printf '%s\n' "$*" >port.in
         while IFS= read -r line <&3; do
             case $line in '#exit '*) exit "${line#* }" ;; esac
@@ -54,6 +54,11 @@ public abstract class EmulatedSystem(string name) : IAsyncLifetime
     /// <summary>QEMU's working directory.</summary>
     protected string Folder => directory!;
 
+    /// <summary>
+    /// True to start a new QEMU for each boot. One that keeps running spends minutes discarding the code that it had translated.
+    /// </summary>
+    protected virtual bool RestartsQemu => false;
+
     public async ValueTask InitializeAsync()
     {
         if (Missing is not null)
@@ -72,9 +77,11 @@ public abstract class EmulatedSystem(string name) : IAsyncLifetime
         string[] arguments =
         [
             "-accel", "tcg", "-cpu", "qemu64,-cx16", "-nodefaults", "-nic", "none", "-display", "none", .. Hardware(system.Trim()),
-            .. Boot(system.Trim()), "-serial", "file:console", "-serial", "pipe:port",
+            .. Boot(system.Trim()), "-chardev", "file,id=console,path=console,append=on", "-serial", "chardev:console",
+            "-serial", "pipe:port",
         ];
-        qemu = Process.Start(new ProcessStartInfo(Qemu, arguments) { WorkingDirectory = directory })!;
+        var launcher = RestartsQemu ? """while "$@" -no-reboot; do :; done; exit 1""" : """exec "$@" """;
+        qemu = Process.Start(new ProcessStartInfo("sh", ["-c", launcher, "sh", Qemu, .. arguments]) { WorkingDirectory = directory })!;
         await Booted();
         await Prepare();
     }
@@ -93,7 +100,7 @@ public abstract class EmulatedSystem(string name) : IAsyncLifetime
         GC.SuppressFinalize(this);
         if (qemu is not null)
         {
-            qemu.Kill();
+            qemu.Kill(entireProcessTree: true);
             await qemu.WaitForExitAsync();
             qemu.Dispose();
         }

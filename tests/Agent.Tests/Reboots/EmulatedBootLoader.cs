@@ -33,12 +33,17 @@ public abstract class EmulatedBootLoader() : EmulatedSystem("boot-loaders")
     /// <summary>A command that never answers, so that the next answer is the first word of the next boot.</summary>
     private const string RebootCommand = "systemctl reboot --force; sleep 1000";
 
+    // Programs start three times as fast at fixed addresses, because QEMU can then reuse their translation.
+    private const string FastOptions = "norandmaps cryptomgr.notests";
+
     public string Old { get; private set; } = string.Empty;
 
     public string New { get; private set; } = string.Empty;
 
     /// <summary>The line of shell that installs the boot loader.</summary>
     protected abstract string Installation { get; }
+
+    protected override bool RestartsQemu => true;
 
     public Task Reboot() => Run(RebootCommand);
 
@@ -80,12 +85,12 @@ public abstract class EmulatedBootLoader() : EmulatedSystem("boot-loaders")
     [
         "-drive", "if=pflash,format=raw,readonly=on,file=/usr/share/OVMF/OVMF_CODE_4M.fd",
         "-drive", "if=pflash,format=qcow2,file=variables",
+        "-smbios", $"type=11,value=io.systemd.boot.kernel-cmdline-extra={FastOptions}",
     ];
 
     protected override async Task Prepare()
     {
-        // Programs start three times as fast at fixed addresses, because QEMU can then reuse their translation.
-        await Run("echo 0 >/proc/sys/kernel/randomize_va_space; sed -i 's/quiet/& norandmaps/' /etc/kernel/cmdline /etc/default/grub");
+        await Run($"sed -i 's/quiet/& {FastOptions}/' /etc/kernel/cmdline /etc/default/grub");
         (Old, New) = ((await Run("cat /lab/old")).Trim(), (await Run("cat /lab/new")).Trim());
         using var packed = new MemoryStream();
         await using (var packing = new GZipStream(packed, CompressionLevel.Optimal))
