@@ -9,14 +9,16 @@ namespace NannyOrleans.Scenarios.Tests;
 public sealed class SettlingTests
 {
     [Theory]
-    [InlineData(null, 12, 5, 8)]
-    [InlineData(null, 4, 4, 4)]
-    [InlineData("4", 12, 4, 4)]
-    public async Task A_run_starts_more_guests_while_others_settle(string? guestJobsAtOnce, int maxUnavailable, int afterOne, int atMost)
+    [InlineData(null, 12, null, 5, 8)]
+    [InlineData(null, 12, 1, 4, 4)]
+    [InlineData(null, 4, null, 4, 4)]
+    [InlineData("4", 12, null, 4, 4)]
+    public async Task A_run_starts_more_guests_while_others_settle(
+        string? guestJobsAtOnce, int maxUnavailable, int? stopAfterFailures, int afterOne, int atMost)
     {
         await using var fleet = await InProcessFleet.Start(guestJobsAtOnce: guestJobsAtOnce);
         fleet.Publish("openssl");
-        await fleet.Add(new Group("web") { Tags = ["web"], MaxUnavailable = maxUnavailable });
+        await fleet.Add(new Group("web") { Tags = ["web"], MaxUnavailable = maxUnavailable, StopAfterFailures = stopAfterFailures });
         await fleet.AddCluster(1, [.. Enumerable.Range(1, 12).Select(number => Guest($"web-{number}", "web"))]);
         var started = new ConcurrentQueue<Job>();
         var release = new TaskCompletionSource<bool>();

@@ -12,6 +12,7 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
 {
     private const int FollowUpTries = 3;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan PctStartTime = TimeSpan.FromSeconds(2);
 
     /// <summary>False for the copy of a rehearsal.</summary>
     public bool HasNetwork { get; init; } = true;
@@ -35,6 +36,9 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
     };
 
     public ProviderWatch Providers => field ??= new(guest, order, Activity);
+
+    // A slow service must get as much time for its tries as it would if each of them had to start pct.
+    private TimeSpan RetryPause => Observer.HasAttachedDirectly ? Pause + PctStartTime : Pause;
 
     /// <summary>Finds out what can be checked, and returns the results that later checks are compared with.</summary>
     public async Task<ProbeResult[]> CheckBefore()
@@ -98,7 +102,7 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
                 return outcome with { Doubt = await Providers.FindDoubt(outcome.Failed) };
             }
 
-            await Task.Delay(Pause, clock, stopping);
+            await Task.Delay(RetryPause, clock, stopping);
         }
     }
 
@@ -118,7 +122,7 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
                 return outcome;
             }
 
-            await Task.Delay(Pause, clock, stopping);
+            await Task.Delay(watch.IsFailing ? RetryPause : Pause, clock, stopping);
         }
     }
 

@@ -25,9 +25,9 @@ internal static class PatchVerdict
             return NotStarted(job, exitCode, stderr);
         }
 
-        var last = LastLines(stderr, Said);
+        var last = LastLines(stderr.Replace(SettlingMarker, string.Empty, StringComparison.Ordinal), Said);
         last.RemoveRange(0, last.LastIndexOf(Marker) + 1);
-        last.RemoveAll(line => line is SettlingMarker || line.StartsWith(StepReporter.Marker, StringComparison.Ordinal));
+        last.RemoveAll(line => line.StartsWith(StepReporter.Marker, StringComparison.Ordinal));
         var words = last is [] ? null : PlainText.Of(string.Join("; ", last), Longest);
         return exitCode switch
         {
@@ -48,7 +48,7 @@ internal static class PatchVerdict
 
     private static Cause NotStarted(PatchJob job, int exitCode, string stderr)
     {
-        var isUnknownToLxc = stderr.Contains("Connection refused - Failed to get init pid", StringComparison.Ordinal);
+        var isUnknownToLxc = stderr.Contains("Failed to get init pid", StringComparison.Ordinal);
         if (job is PatchGuest { Vmid: var vmid } && (isUnknownToLxc || HasLine(stderr, $"container '{vmid}' not running!")))
         {
             return new(JobCode.ContainerNotRunning, "container not running");

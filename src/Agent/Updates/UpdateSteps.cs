@@ -182,7 +182,11 @@ internal sealed class ProbeAfter : IUpdateStep
         var end = update.Installation.End!;
         var before = update.Evidence.Before!;
         var hostRestarted = await update.StartAfterBoot();
-        update.Progress.Settling();
+        if (effect is not PatchEffect.Broken && update.Whole is null)
+        {
+            update.Progress.Settling();
+        }
+
         var probed = await update.Checker.CheckAfter(before, isBooting: hostRestarted, only);
         var restarted = probed.Restarted;
 
@@ -195,6 +199,7 @@ internal sealed class ProbeAfter : IUpdateStep
         string? stoppedBy = null;
         if (probed.Failed is not [])
         {
+            update.Progress.Running(); // the repair needs a slot again
             stoppedBy = update.Guest?.StoppedBy(end.StartedAt);
         }
 
@@ -288,6 +293,7 @@ internal sealed class Judge : IUpdateStep
             by += restart.Took + HealthWatch.BootTime;
         }
 
+        update.Progress.Running();
         update.Show(UpgradeTitles.Rollback);
         var rollback = new GuestRollback(update.Guest!, update.Journal);
         if (update.Journal.Has("writes"))

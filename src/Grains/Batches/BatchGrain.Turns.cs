@@ -92,7 +92,7 @@ internal sealed partial class BatchGrain
 
         // A few at a time: requests of people share the databases with these.
         var tried = new Dictionary<JobId, Refusal?>();
-        var settling = await new SettlingUpdates(GrainFactory, nodes.Value).Find(stored.State, statuses, forTurns);
+        var settling = await new SettlingUpdates(GrainFactory, nodes.Value, rules).Find(stored.State, statuses, forTurns);
         var next = BatchTurns.Next(stored.State, statuses, forTurns, nodes.Value.GuestJobsAtOnce, settling);
         foreach (var some in next.Chunk(InOrderAtOnce).TakeWhile(_ => tried.Count < PerTick))
         {

@@ -44,6 +44,9 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
     /// <summary>The units that a release upgrade has removed.</summary>
     public IReadOnlyList<CheckId> Removed { get; init; } = [];
 
+    /// <summary>True when the last observation had a failure.</summary>
+    public bool IsFailing { get; private set; }
+
     /// <summary>Takes an observation and the time since the change ended. Returns null when another observation is needed.</summary>
     public HealthOutcome? Take(MachineObservation observed, TimeSpan elapsed)
     {
@@ -55,6 +58,7 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
             findings = BootRule.Apply(findings, startedByBoot, observed);
         }
 
+        IsFailing = findings is not [];
         HealthOutcome? outcome;
         if (findings is [])
         {

@@ -31,3 +31,9 @@ name=${name:-$first}
 if [ ! -e "$lab/hosts/$host/etc/pve/nodes/$host/lxc/$name.conf" ] && [ ! -e "$lab/hosts/$host/var/lib/pve-cluster/pve/nodes/$host/lxc/$name.conf" ]; then
     elsewhere=yes
 fi
+# A test can hold a command here as it can in pct exec (PausePoint.cs). Discovery only reads files, and goes on.
+pause=$lab/state/pause-$name-exec
+if [ "${0##*/}" = lxc-attach ] && [ "${4:-}" != cat ] && [ -e "$pause" ]; then
+    printf %s $$ >"$pause.$$" && mv "$pause.$$" "$pause.reached"
+    while [ -e "$pause" ]; do sleep 0.1; done
+fi
