@@ -56,21 +56,6 @@ public sealed class JobLifeTests : IAsyncLifetime
             StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(PatchMode.DryRun, "lxc-attach", "yes")]
-    [InlineData(PatchMode.DryRun, "pct", "no")]
-    [InlineData(PatchMode.Apply, "lxc-attach", "no")]
-    public async Task A_download_may_bypass_pct_but_an_installation_never_does(PatchMode mode, string setting, string isDirect)
-    {
-        host.Write("etc/nannyagent/config.yml", $"api_url: {server.Url}\ncontainer_probe: {setting}\n");
-        host.Command("pct", Marker + "echo ${ATTACHED_DIRECTLY:-no}");
-        await using var agent = await Connected();
-
-        await server.Send(RunningAgent.Job(server.Script("apt-update.sh", Marker), mode: mode) with { Fetches = true });
-
-        Assert.Equal($"{isDirect}\n", (await server.NextEnd("the end")).StandardOutput);
-    }
-
     [Fact]
     public async Task A_job_reports_that_it_is_settling_while_its_script_waits_for_services()
     {

@@ -1,11 +1,15 @@
 using NannyOrleans.Agent.Backups;
+using NannyOrleans.Agent.Configuration;
 using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Agent.Tests.Support;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Tests.Protections;
 
-/// <summary>A snapshot avoids <c>pvesh</c> where it can, without relying on stale or missing answers.</summary>
+/// <summary>An update avoids Proxmox commands where it can, without relying on stale or missing answers.</summary>
 public sealed class ProxmoxCommandTests : IDisposable
 {
     private readonly StorageHost host = new();
@@ -51,6 +55,20 @@ public sealed class ProxmoxCommandTests : IDisposable
         host.Files.Command("pvesh", """echo '{"hasFeature":0}'""");
 
         Assert.Contains("can't take snapshots of mp0", (await host.Save()).Unprotected);
+    }
+
+    [Theory]
+    [InlineData(PatchMode.DryRun, null, true, "lxc-attach")]
+    [InlineData(PatchMode.DryRun, null, false, "pct")]
+    [InlineData(PatchMode.Apply, "survey", true, "lxc-attach")]
+    [InlineData(PatchMode.Apply, "revert", true, "pct")]
+    [InlineData(PatchMode.Apply, null, true, "pct")]
+    public void Only_a_run_that_installs_nothing_may_bypass_pct(PatchMode mode, string? stage, bool isAllowed, string program)
+    {
+        var job = RunningAgent.Job(new("apt-update.sh", new string('a', 64)), mode: mode) with { Fetches = true, Stage = stage };
+        var entry = ContainerEntry.Choose(host.Files.Host, isAllowed ? ContainerProbe.LxcAttach : ContainerProbe.Pct);
+
+        Assert.Equal(program, PatchChecks.Command(job, isHost: true, helperEntry: entry)[0]);
     }
 
     [Fact]

@@ -2,4 +2,4 @@
 # Hands the command to the test's pct, so that no test reaches a real container of this machine. Discovery finds no files.
 [ "$4" != cat ] || exit 1
 shift
-ATTACHED_DIRECTLY=yes exec pct exec "$@"
+exec pct exec "$@"
