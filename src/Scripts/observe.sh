@@ -188,7 +188,9 @@ read_settings() {
 
 # ---- Units
 
+# observe_system_units [UNIT...]: all sockets, timers and services by default.
 observe_system_units() {
+    [ $# -gt 0 ] || set -- '*.socket' '*.timer' '*.service'
     request_ages=
     for request in /run/systemd/ask-password/ask.*; do
         [ -f "$request" ] || continue
@@ -198,12 +200,30 @@ observe_system_units() {
     fields=Id,Type,ActiveState,SubState,Result,UnitFileState,TriggeredBy,ConditionResult,ConditionTimestampMonotonic
     fields=$fields,NRestarts,InvocationID,MainPID,RemainAfterExit,Accept,Transient,LoadState,Job,WantedBy,RequiredBy,BoundBy,UpheldBy
     fields=$fields,InactiveExitTimestampMonotonic,InactiveEnterTimestampMonotonic,ActiveExitTimestampMonotonic
-    { timeout 60 systemctl show --all -p "$fields" '*.socket' '*.timer' '*.service' || printf '\nId=unread\n'; } | print_units ''
+    { timeout 60 systemctl show --all -p "$fields" -- "$@" || printf '\nId=unread\n'; } | print_units ''
+}
+
+# "systemctl show" fetches every property of a unit, whatever -p says, and print_units then drops most units as idle. So this leaves out
+# the inactive units that have no job and can't be enabled or generated, which takes a link or file in one of these directories.
+# "systemctl list-unit-files" would cost more than it saves. Inactive sockets stay, because their connections may still have units.
+list_relevant_units() {
+    unit_files=$(ls -nR /etc/systemd/system*/ /run/systemd/system*/ /run/systemd/generator*/) || return 1
+    unit_states=$(timeout 5 systemctl list-units --all --full --plain --no-legend --type=socket,timer,service) || return 1
+    printf '%s\n' "$unit_files" @states "$unit_states" | awk '
+        function base_name(path) { sub(/.*\//, "", path); sub(/@.*/, "@", path); return path }
+        $0 == "@states" { is_state = 1; next }
+        !is_state { for (i = 1; i <= NF; i++) has_file[base_name($i)] = 1; next }
+        { sub(/^[*] /, "") } # the mark of a failed or missing unit
+        $1 !~ /[.](socket|timer|service)$/ { exit 1 }
+        { has_job = $5 ~ /start|stop|reload|verify-active|nop/ }
+        $3 != "inactive" || has_job || ($2 != "not-found" && ($1 ~ /[.]socket$/ || (base_name($1) in has_file))) { print $1 }'
 }
 
 observe_units() {
     [ -d /run/systemd/system ] || return 0
-    observe_system_units
+    relevant_units=$(list_relevant_units) || relevant_units=
+    # shellcheck disable=SC2086 # names without blanks
+    observe_system_units $relevant_units
 
     # The enabled units of a user with lingering start at boot, like those of the system.
     for linger in /var/lib/systemd/linger/*; do

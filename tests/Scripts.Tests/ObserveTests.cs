@@ -48,6 +48,42 @@ public sealed class ObserveTests
         Assert.Equal([("ip nat POSTROUTING", 1), ("ip filter INPUT", 2)], chains.Select(chain => (chain.Id.Name, chain.Rules!.Value)));
     }
 
+    [Theory]
+    [InlineData(0, "web.service broken.service queued.service enabled.timer vpn@home.service aliased.service sysv.service ssh.socket")]
+    [InlineData(124, "*.socket *.timer *.service")]
+    public async Task Idle_units_are_not_queried_unless_the_list_of_units_is_cut_off(int exitCode, string queried)
+    {
+        await using var machine = await DebianMachine.Start();
+        machine.Write("/states", """
+              web.service      loaded    active   running       Web
+            * broken.service   loaded    failed   failed        Broken
+              idle.service     loaded    inactive dead          Idle
+            * gone.service     not-found inactive dead          gone.service
+              queued.service   loaded    inactive dead    start Queued
+              enabled.timer    loaded    inactive dead          Enabled
+              vpn@home.service loaded    inactive dead          VPN
+              aliased.service  loaded    inactive dead          Aliased
+              sysv.service     loaded    inactive dead          LSB: old
+              ssh.socket       loaded    inactive dead          SSH
+
+            """);
+        machine.Write("/usr/local/bin/systemctl", $"""
+            #!/bin/sh
+            case $1 in list-units) cat /states; exit {exitCode} ;; show) echo "$*" >/queried ;; esac
+            """);
+        await machine.Succeed("""
+            set -e; chmod +x /usr/local/bin/systemctl
+            mkdir -p /etc/systemd/system/a.target.wants /run/systemd/system /run/systemd/generator.late
+            ln -s /lib/systemd/system/enabled.timer /lib/systemd/system/vpn@.service /etc/systemd/system/a.target.wants
+            ln -s /lib/systemd/system/aliased.service /run/systemd/system/alias.service
+            touch /run/systemd/generator.late/sysv.service
+            """);
+
+        await Observe(machine, "observe_units");
+
+        Assert.EndsWith($" -- {queried}\n", machine.Read("/queried"), StringComparison.Ordinal);
+    }
+
     private static async Task<MachineObservation> Observe(DebianMachine machine, string part)
     {
         var script = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "Scripts", "observe.sh"));
