@@ -194,7 +194,11 @@ in_directory() (
 # follows its snapshot, and are kept for a day.
 download_and_keep() {
     describe_plan "${keep_until:-$(($(date +%s) + 86400))}" 2>"$errors" || fail_to_write 'the plan'
-    [ -z "$has_kept" ] || remove_damaged
+    verified_files=
+    if [ -n "$has_kept" ]; then
+        remove_damaged
+        verified_files=$(stat_kept_files) || verified_files=
+    fi
     is_downloading=1
     {
         mkdir -p "$kept_files" "$kept_downloads/begun" && touch "$kept_downloads/sums" "$kept_downloads/index" \
@@ -206,7 +210,7 @@ download_and_keep() {
         return 0
     fi
     {
-        take_sums >"$work/sums" && add_to_index >"$work/index" && put_kept index && put_kept sums && rm -r "$kept_downloads/begun"
+        renew_sums >"$work/sums" && add_to_index >"$work/index" && put_kept index && put_kept sums && rm -r "$kept_downloads/begun"
     } 2>"$errors" || fail_to_store_download
     is_downloading='' has_kept=1
 }
@@ -231,6 +235,17 @@ add_to_index() {
 }
 
 take_sums() { files_below "$kept_files" | in_directory "$kept_files" sha256sum --; }
+
+stat_kept_files() { files_below "$kept_files" | in_directory "$kept_files" stat -c '%i %s %z %n' --; }
+
+# Prints the sums after a download. If that has changed no file, remove_damaged has just computed them all.
+renew_sums() {
+    if [ -n "$verified_files" ] && [ "$(stat_kept_files)" = "$verified_files" ]; then
+        cat "$kept_downloads/sums"
+    else
+        take_sums
+    fi
+}
 
 # What cannot be shown to be whole goes, and the package manager downloads it again.
 remove_damaged() {

@@ -96,6 +96,22 @@ public sealed class AptDownloadTests
 
     [Fact]
     [Long]
+    public async Task A_second_download_leaves_correct_sums_whether_or_not_it_replaces_a_file()
+    {
+        const string SumsMatch = $"cd {Kept}/files && sha256sum ./* | cmp - ../sums";
+        await using var machine = await Machine();
+        (await Run(machine, ForWindow, "--dry-run")).Succeeded();
+
+        (await Run(machine, Fetch, "--dry-run")).Succeeded();
+        await machine.Succeed(SumsMatch);
+
+        await machine.Succeed($"printf damage | dd of={Kept}/files/{WebFile} conv=notrunc");
+        (await Run(machine, Fetch, "--dry-run")).Succeeded();
+        await machine.Succeed($"{SumsMatch} && cmp {WebFile} /srv/repo/{WebFile}");
+    }
+
+    [Fact]
+    [Long]
     public async Task A_check_removes_what_is_superseded_and_all_that_has_expired_but_nothing_of_a_persons()
     {
         await using var machine = await Machine();
