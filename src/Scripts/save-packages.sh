@@ -72,6 +72,7 @@ write_record() {
         if [ "$(measure_free_space "$record")" -ge "$needed" ]; then
             printf 'nanny-patch: saving the installed versions\n' >&2
             fetch_originals
+            rm -f "$work/active-services" # the download may have taken minutes
         else
             warn "This update cannot be reverted, because saving the installed versions needs $((needed / 1024)) MiB of free space."
         fi
@@ -133,9 +134,7 @@ print_saved_member() {
 # unit file, its command line and its programs, and maps those of its libraries.
 list_users() {
     {
-        if [ -d /run/systemd/system ]; then
-            timeout 30 systemctl show -p Id,FragmentPath,ExecStart --state=active '*.service'
-        fi
+        [ ! -d /run/systemd/system ] || describe_active_services
         echo
         (set +f; printf '%s\n' /proc/[0-9]*)
     } | LC_ALL=C awk -F '\t' -v OFS='\t' '

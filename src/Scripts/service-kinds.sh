@@ -3,8 +3,9 @@
 #
 # Its files are $notes.NAME:
 #   running     service, process, role and program of each process of a service, before the first restart
-#   units       what systemd says about all its services and targets; empty if it did not answer in full
+#   units       what systemd says about its services and targets; empty if it did not answer in full
 #   lasting     systemd's services that are no jobs
+#   undecided   services that may yet be lasting, because the file units lacks a unit that starts them
 #   supervisor  supervisord's process, and name, "auto" or "manual", state and process of each of its programs
 #   ending      the lines of running with programs that a restart would end, and that their service may not start again
 
@@ -30,7 +31,15 @@ voting_programs='patroni* etcd consul nomad zookeeper garb* *-sentinel repmgrd p
 # Fails if systemd did not answer.
 note_service_kinds() {
     list_service_processes >"$notes.running"
-    list_lasting_units >"$notes.lasting"
+    list_lasting_units --all >"$notes.lasting"
+}
+
+# The same for a caller that only examines running services. Each unit costs systemd several milliseconds and most are inactive, so those
+# are only queried if the result depends on one.
+note_running_service_kinds() {
+    list_service_processes >"$notes.running"
+    list_lasting_units --state=active,activating,deactivating,reloading >"$notes.lasting" || return 1
+    [ ! -s "$notes.undecided" ] || list_lasting_units --all >"$notes.lasting"
 }
 
 # The roles:
@@ -140,23 +149,29 @@ list_stopped_supervisor_programs() {
         ($1 in is_asked) && $3 == "auto" && $4 ~ /^STOPP/ { print $2 }' "$notes.running" "$notes.supervisor"
 }
 
-# Writes the file units. On a busy machine the answer can be cut off, and a part of it would make enabled services look like jobs.
+# note_units FILTER: writes the file units. The filter is an option of systemctl.
+# On a busy machine the answer can be cut off, and a part of it would make enabled services look like jobs.
 note_units() {
     properties=Id,Names,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy,BusName,Restart,UnitFileState,ActiveState,After
-    timeout 30 systemctl show -p "$properties" --all '*.target' '*.service' >"$notes.units" 2>/dev/null || : >"$notes.units"
+    timeout 30 systemctl show -p "$properties" "$1" '*.target' '*.service' >"$notes.units" 2>/dev/null || : >"$notes.units"
     [ -s "$notes.units" ]
 }
 
 # A service lasts if the boot, a socket or the bus starts it, if systemd keeps it running, or if it is a part of such a one. A job may be
 # tried again after a failure, too, but it has no [Install]. Across a restart of the machine, being kept running does not help.
-# Fails, and prints nothing, if systemd did not answer.
+# Takes the filter of note_units. Fails, and prints nothing, if systemd did not answer.
 list_lasting_units() {
     [ -d /run/systemd/system ] || return 0
-    note_units || return 1
-    awk -v RS= -F '\n' -v boots="${restarts_machine:-}" '
+    note_units "$1" || return 1
+    : >"$notes.undecided"
+    awk -v RS= -F '\n' -v boots="${restarts_machine:-}" -v undecided="$notes.undecided" '
         function lasts(unit,   others, many, i) {
             if (unit in is_lasting) return 1
             if (seen[unit]++) return 0
+            if (!(unit in starters)) {
+                if (unit ~ /[.](service|target)$/) lacks_starter = 1
+                return 0
+            }
             many = split(starters[unit], others, " ")
             for (i = 1; i <= many; i++) if (lasts(others[i] "")) return 1
             return 0
@@ -175,8 +190,12 @@ list_lasting_units() {
         }
         END {
             for (at = 1; at <= count; at++) {
+                name = units[at]
+                if (!sub(/[.]service$/, "", name)) continue
                 split("", seen)
-                if (lasts(units[at] "") && sub(/[.]service$/, "", units[at])) print units[at]
+                lacks_starter = 0
+                if (lasts(name ".service")) print name
+                else if (lacks_starter) print name >undecided
             }
         }' "$notes.units"
 }

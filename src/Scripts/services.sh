@@ -71,13 +71,25 @@ note_services_before() {
     cut -f 2 "$notes.old" >"$notes.old-before"
     : >"$notes.checked"
     [ -d /run/systemd/system ] || return 0
-    timeout 30 systemctl show -p Id,ExecStartPre,ExecStart --state=active '*.service' 2>/dev/null | awk -v RS= -v checkers="$checkers" '
+    describe_active_services | awk -v RS= -v checkers="$checkers" '
         $0 ~ "path=[^ ]*/(" checkers ") " && match($0, /(^|\n)Id=[^\n]*/) {
             name = substr($0, RSTART, RLENGTH); sub(/^\n?Id=/, "", name); sub(/[.]service$/, "", name); print name
         }' >"$notes.checkable"
     while read -r service <&4; do
         if read_unit "$service" && find_check && run_check; then printf '%s\n' "$service" >>"$notes.checked"; fi
     done 4<"$notes.checkable"
+}
+
+# Prints their unit files and commands. The query is expensive, so a complete answer is kept for list_users.
+describe_active_services() {
+    if [ -s "$work/active-services" ]; then
+        cat "$work/active-services"
+        return
+    fi
+    if answer=$(timeout 30 systemctl show -p Id,FragmentPath,ExecStartPre,ExecStart --state=active '*.service' 2>/dev/null); then
+        printf '%s\n' "$answer" >"$work/active-services" || rm -f "$work/active-services"
+    fi
+    printf '%s\n' "$answer"
 }
 
 # The last step of "finish", with its arguments. Sets services, and services_members to further members of the document, each with a comma
@@ -239,7 +251,7 @@ choose_services() {
     [ -z "$is_automatic" ] || add_choice_of_needrestart
     [ -s "$notes.wishes" ] || return 0
     is_systemd_silent=
-    note_service_kinds || is_systemd_silent=1
+    note_running_service_kinds || is_systemd_silent=1
     order_wishes >"$notes.candidates"
     read_group $$
     carrier=

@@ -136,6 +136,16 @@ public sealed class ServiceKindTests
     }
 
     [Fact]
+    public async Task A_service_that_the_boot_starts_through_an_inactive_unit_is_restarted()
+    {
+        await using var machine = await ServiceMachine.Start("""
+            unit web WantedBy=setup.service; printf 'ActiveState=inactive\nWantedBy=multi-user.target\n' >/units/setup.service
+            """);
+
+        Assert.Equal("web", (await machine.PatchWith(After))["services_restarted"]);
+    }
+
+    [Fact]
     public async Task A_list_of_units_that_is_cut_off_makes_no_service_a_job()
     {
         await using var machine = await ServiceMachine.Start("""

@@ -37,7 +37,11 @@ internal static class ServiceMachine
     private const string Systemctl = """
         for last; do :; done
         case $1:$last in
-            show:'*.service') for file in /units/*; do echo "Id=${file##*/}"; cat "$file"; echo; done ;;
+            show:'*.service')
+                for file in /units/*; do
+                    case $* in *--state=active*) ! grep -qx ActiveState=inactive "$file" || continue ;; esac
+                    echo "Id=${file##*/}"; cat "$file"; echo
+                done ;;
             show:*) cat "/units/$last" ;;
             try-restart:*) grep -q =failed "/units/$last" || restart "${last%.service}" "/system.slice/$last" ;;
             restart:*) restart "${last%.service}" "/system.slice/$last" ;;
