@@ -165,6 +165,12 @@ public sealed class LargeFleetTests : IAsyncLifetime
                 $"{lackFix} machines that lack the fix");
             Assert.Equal(withoutFix, found.Unfixed.Sum(source => source.Machines));
             Assert.Equal(Json(await Merge(await fleet.Grains.SumHoles(await fleet.Grains.SeenClusters(Sight.All)))), Json(found));
+
+            // A user who sees many clusters, but not all, is also answered by the silos.
+            ClusterId[] seen = [.. (await fleet.Grains.SeenClusters(Sight.All)).Where(id => id != first)];
+            var limited = await fleet.Grains.SumHoles(new Sight(seen.ToHashSet()));
+            Assert.InRange(limited.Length, 1, 2);
+            Assert.Equal(Json(await Merge(await fleet.Grains.SumHoles(seen))), Json(await Merge(limited)));
         }
 
         async Task<FleetFindings> Merge(ClusterHoles[] parts) =>

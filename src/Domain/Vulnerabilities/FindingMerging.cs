@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Guests;
 
 namespace NannyOrleans.Domain.Vulnerabilities;
@@ -23,25 +24,37 @@ public static class FindingMerging
     /// <summary>The open vulnerabilities of some clusters, grouped by the update that closes them.</summary>
     public static FleetFindings Of(AdvisoryBook book, IReadOnlyList<ClusterHoles> clusters, HeldFixes holds, DateTimeOffset now)
     {
-        var open = clusters.SelectMany(cluster => cluster.Groups).Select(WithoutAccepted).Where(group => group.Holes.Count > 0);
-        var updates = open.SelectMany(holds.Apply)
-            .GroupBy(group => (group.Release, group.Holes[0].Source, group.Holes[0].State, group.Holes[0].InKernel))
-            .Select(alike => FixOf([.. alike]))
-            .OrderBy(fix => fix.Holes[0].ExploitedSince is null).ThenBy(fix => fix.State is FindingState.NoFix)
-            .ThenByDescending(fix => fix.Machines.Count).ThenBy(fix => fix.State)
-            .ThenBy(fix => fix.Source, StringComparer.Ordinal).ThenBy(fix => fix.Release, StringComparer.Ordinal)
-            .ToArray();
-        var unknown = clusters.SelectMany(cluster => cluster.Unknown).OrderBy(machine => machine.Machine, ByName).ToArray();
-        var unmaintained = clusters.SelectMany(cluster => cluster.Unmaintained).OrderBy(found => found.Machine, ByName).ToArray();
-        return new(
-            book.IsOn, FeedFreshness.DateOf(book), Bounded(updates), Unfixed(clusters), [.. unknown.Take(MostUnknown)], Totals(clusters))
+        var updates = ListUpdates(clusters, holds);
+        return Summarize(book, clusters, now) with
         {
+            Fixes = Bounded(updates.Take(MostFixes), MostMachines),
             MoreFixes = Math.Max(0, updates.Length - MostFixes),
-            MoreUnknown = Math.Max(0, unknown.Length - MostUnknown),
-            Unmaintained = [.. unmaintained.Take(MostUnknown)],
-            MoreUnmaintained = Math.Max(0, unmaintained.Length - MostUnknown),
-            WhyUnknown = FeedFreshness.Of(book, now),
         };
+    }
+
+    /// <summary>
+    /// Returns one page of those updates, and the number that match the query. The totals and the unknown machines always cover all
+    /// clusters, so that an empty page can't pass for a healthy fleet.
+    /// </summary>
+    public static (FleetFindings Page, int Total) GetPage(
+        AdvisoryBook book, IReadOnlyList<ClusterHoles> clusters, HeldFixes holds, FixQuery query, Sight updatable, DateTimeOffset now)
+    {
+        var updates = ListUpdates(clusters, holds);
+        var matching = Array.FindAll(updates, query.Matches);
+        var selected = matching.Skip(query.Skip).Take(query.Take).ToArray();
+        var fixes = Bounded(selected, query.MaxMachines)
+            .Zip(selected, (bounded, whole) => bounded with { MoreHosts = CountHosts(whole) - CountHosts(bounded) });
+        var page = Summarize(book, clusters, now) with
+        {
+            Fixes = [.. fixes],
+            MoreFixes = Math.Max(0, matching.Length - query.Skip - selected.Length),
+            Affected = new(
+                CountMachines(updates.Where(fix => fix.IsExploited())),
+                CountMachines(updates.Where(fix => fix.State.LacksFix())),
+                CountMachines(updates.Where(fix => fix.State is FindingState.OldCode))),
+            GuestsWithMostFixes = MachineFixes.Rank(matching, machine => !machine.IsHost && updatable.Sees(machine.Cluster)),
+        };
+        return (page, matching.Length);
     }
 
     /// <summary>The sums of some clusters. Holds do not change them.</summary>
@@ -105,6 +118,38 @@ public static class FindingMerging
         _ => 1,
     };
 
+    // The order has no ties, so that pages don't depend on the order in which the silos answer.
+    private static FixView[] ListUpdates(IReadOnlyList<ClusterHoles> clusters, HeldFixes holds)
+    {
+        var open = clusters.SelectMany(cluster => cluster.Groups).Select(WithoutAccepted).Where(group => group.Holes.Count > 0);
+        var updates = open.SelectMany(holds.Apply)
+            .GroupBy(group => (group.Release, group.Holes[0].Source, group.Holes[0].State, group.Holes[0].InKernel))
+            .Select(alike => FixOf([.. alike]))
+            .OrderBy(fix => fix.Holes[0].ExploitedSince is null).ThenBy(fix => fix.State is FindingState.NoFix)
+            .ThenByDescending(fix => fix.Machines.Count).ThenBy(fix => fix.State)
+            .ThenBy(fix => fix.Source, StringComparer.Ordinal).ThenBy(fix => fix.Release, StringComparer.Ordinal)
+            .ThenBy(fix => fix.InKernel);
+        return [.. updates];
+    }
+
+    private static FleetFindings Summarize(AdvisoryBook book, IReadOnlyList<ClusterHoles> clusters, DateTimeOffset now)
+    {
+        var unknown = clusters.SelectMany(cluster => cluster.Unknown).OrderBy(machine => machine.Machine, ByName).ToArray();
+        var unmaintained = clusters.SelectMany(cluster => cluster.Unmaintained).OrderBy(found => found.Machine, ByName).ToArray();
+        return new(book.IsOn, FeedFreshness.DateOf(book), Fixes: [], Unfixed(clusters), [.. unknown.Take(MostUnknown)], Totals(clusters))
+        {
+            MoreUnknown = Math.Max(0, unknown.Length - MostUnknown),
+            Unmaintained = [.. unmaintained.Take(MostUnknown)],
+            MoreUnmaintained = Math.Max(0, unmaintained.Length - MostUnknown),
+            WhyUnknown = FeedFreshness.Of(book, now),
+        };
+    }
+
+    private static int CountHosts(FixView fix) => fix.Machines.Count(machine => machine.IsHost);
+
+    private static int CountMachines(IEnumerable<FixView> fixes) =>
+        fixes.SelectMany(fix => fix.Machines).DistinctBy(machine => machine.AgentId).Count();
+
     private static FindingGroup WithoutAccepted(FindingGroup group) =>
         group with { Holes = [.. group.Holes.Where(finding => finding.Accepted is null)] };
 
@@ -126,13 +171,14 @@ public static class FindingMerging
     private static string? Newest(Finding[] findings, PlatformFamily family) =>
         findings.Select(finding => finding.Fixed).OfType<string>().Distinct().Max(VersionOrder.Of(family));
 
-    private static List<FixView> Bounded(FixView[] updates)
+    private static List<FixView> Bounded(IEnumerable<FixView> updates, int maxMachines)
     {
         var bounded = new List<FixView>();
         var room = MostMachines;
-        foreach (var fix in updates.Take(MostFixes))
+        foreach (var fix in updates)
         {
-            var named = Math.Min(fix.Machines.Count, Math.Max(room, FewestMachines));
+            var limit = Math.Min(maxMachines, Math.Max(room, FewestMachines));
+            var named = Math.Min(fix.Machines.Count, limit);
             room -= named;
             bounded.Add(fix with
             {

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace NannyOrleans.Domain.Vulnerabilities;
 
 /// <summary>The open vulnerabilities of all machines that a person may see.</summary>
@@ -25,7 +27,21 @@ public sealed record FleetFindings(
 
     /// <summary>Why the advisories do not count now, in whole sentences with the cure; null when they do.</summary>
     public string? WhyUnknown { get; init; }
+
+    /// <summary>Only in a page: the number of affected machines, regardless of the page and its filters.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public AffectedMachines? Affected { get; init; }
+
+    /// <summary>Only in a page: up to 100 guests that the user may update and that lack the most matching fixes, over all pages.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<MachineFixes>? GuestsWithMostFixes { get; init; }
 }
+
+/// <summary>The number of machines that have open vulnerabilities, without accepted risks.</summary>
+/// <param name="Exploited">Machines that need an update with a vulnerability that is known to be exploited.</param>
+/// <param name="Fixable">Machines that lack a fix, including held and left over ones.</param>
+/// <param name="OldCode">Machines on which a fix waits for a restart.</param>
+public sealed record AffectedMachines(int Exploited, int Fixable, int OldCode);
 
 /// <summary>The sums of the fleet's vulnerabilities. A number counts once, on however many machines it is open.</summary>
 /// <param name="Exploited">Open vulnerabilities that are known to be exploited.</param>
@@ -64,6 +80,13 @@ public sealed record FixView(
 
     /// <summary>How many machines are left out at the end of <see cref="Machines"/>.</summary>
     public int MoreMachines { get; init; }
+
+    /// <summary>Only in a page: how many of the machines that are left out are Proxmox VE hosts.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? MoreHosts { get; init; }
+
+    /// <summary>True when one of its vulnerabilities is known to be exploited.</summary>
+    public bool IsExploited() => Holes.Any(finding => finding.ExploitedSince is not null);
 }
 
 /// <summary>A vulnerability in a list of them.</summary>

@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Fleet;
@@ -14,8 +15,21 @@ public static class FindingReading
         grains.AskEach(part, (_, cluster, links) => cluster.SumHoles(links));
 
     /// <summary>The open vulnerabilities of all that somebody sees, in any number of parts.</summary>
-    public static async Task<ClusterHoles[]> SumHoles(this IGrainFactory grains, Sight sight) =>
-        await FleetParts.OfAll(grains, sight) is { } parts ? await parts.Holes() : await grains.SumHoles(await grains.SeenClusters(sight));
+    public static async Task<ClusterHoles[]> SumHoles(this IGrainFactory grains, Sight sight)
+    {
+        if (await FleetParts.OfAll(grains, sight) is { } whole)
+        {
+            return await whole.Holes();
+        }
+
+        var seen = await grains.SeenClusters(sight);
+        if (await FleetParts.Of(grains, seen) is { } parts && await grains.AreAllSilosUpgraded())
+        {
+            return await parts.Holes();
+        }
+
+        return await grains.SumHoles(seen);
+    }
 
     /// <summary>How each stands with one number.</summary>
     public static Task<CveAnswers[]> FindCve(this IGrainFactory grains, CveQuery query, IReadOnlyList<ClusterId> part) =>

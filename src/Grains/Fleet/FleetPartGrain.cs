@@ -14,9 +14,7 @@ namespace NannyOrleans.Grains.Fleet;
 [GrainType("fleet-part")]
 internal sealed class FleetPartGrain(ShownClusters shownClusters, TimeProvider clock) : Grain, IFleetPartGrain, IIncomingGrainCallFilter
 {
-    // Where no two machines are alike, summing takes some kilobytes for each.
-    private const int MachinesSummedAtOnce = 10_000;
-
+    private readonly FindingSumCache sums = new();
     private PartLayout? layout;
     private VmList? ownVms;
     private (Dictionary<string, VmList> BySilo, ILookup<AgentId, LinkedVm>? ByAgent) allVms = ([], null);
@@ -40,6 +38,8 @@ internal sealed class FleetPartGrain(ShownClusters shownClusters, TimeProvider c
         new([.. (await ReadWithoutMachines(part)).Select(shown => shown.View.Overview.Brief)]);
 
     public async Task<PackedHoles> Holes(ClusterList part) => PackedHoles.Of(FindingSums.Join(await ReadHoles(part)));
+
+    public async Task<CompactFindings> Findings(ClusterList part) => CompactFindings.Pack(await Holes(part));
 
     public async Task<ClusterHoles> HoleTotals(ClusterList part) => FindingSums.ForTotals(await ReadHoles(part));
 
@@ -183,9 +183,12 @@ internal sealed class FleetPartGrain(ShownClusters shownClusters, TimeProvider c
         var asked = await Portions.Ask(
             shown.Where(cluster => cluster.Findings is null), cluster => Cluster(cluster.View.Id).SumHoles(cluster.Links));
 
+        // A query about only some clusters must not evict the sums of the whole fleet.
+        var cache = part.Layout is null ? new FindingSumCache() : sums;
+
         // Beside the grain's other calls: lists need not wait for it.
         var machines = shown.SelectMany(cluster => cluster.Findings ?? []);
-        return await Task.Run(() => machines.Chunk(MachinesSummedAtOnce).Select(FindingSums.Of).Concat(asked).ToArray());
+        return await Task.Run(() => cache.Sum(machines).Concat(asked).ToArray());
     }
 
     private IClusterGrain Cluster(ClusterId id) => GrainFactory.GetGrain<IClusterGrain>(id.Value);

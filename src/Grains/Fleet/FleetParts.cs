@@ -55,15 +55,15 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
         return new(grains, [], [.. all.Silos.Select(silo => new FleetPart(silo, [], []))], all.Id);
     }
 
-    /// <summary>Counts them for metrics. Only for <see cref="OfAll"/>, as are the next two: an older silo could not answer.</summary>
+    /// <summary>Counts them for metrics. Only for <see cref="OfAll"/>, as is the next one: an older silo could not answer.</summary>
     public async Task<FleetCensus> Census() => FleetCensus.Sum(await AskEach((grain, part) => grain.Census(ListOf(part))));
 
     /// <summary>Names the Proxmox VE clusters.</summary>
     public async Task<IEnumerable<ClusterBrief>> Briefs() =>
         (await AskEach((grain, part) => grain.Briefs(ListOf(part)))).SelectMany(briefs => briefs.All);
 
-    /// <summary>Reads their open vulnerabilities.</summary>
-    public Task<ClusterHoles[]> Holes() => AskEach(async (grain, part) => (await grain.Holes(ListOf(part))).Unpack());
+    /// <summary>Reads their open vulnerabilities. All silos must be upgraded.</summary>
+    public Task<ClusterHoles[]> Holes() => AskEach(async (grain, part) => (await grain.Findings(ListOf(part))).Unpack());
 
     /// <summary>Sums them.</summary>
     public async Task<FleetSummary> Summary() => FleetSummary.Sum(await AskEach((grain, part) => grain.Summary(ListOf(part))));

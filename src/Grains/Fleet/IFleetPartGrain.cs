@@ -25,13 +25,17 @@ public interface IFleetPartGrain : IGrainWithStringKey
     [Alias("Briefs")]
     Task<BriefList> Briefs(ClusterList part);
 
-    /// <summary>Their open vulnerabilities.</summary>
+    /// <summary>Their open vulnerabilities, for API processes of the previous release.</summary>
     [Alias("Holes")]
     Task<PackedHoles> Holes(ClusterList part);
 
     /// <summary>As <see cref="Linked"/>, but null when that still has this <see cref="VmList.Revision"/>.</summary>
     [Alias("LinkedSince")]
     Task<VmList?> LinkedSince(ClusterList part, string? revision);
+
+    /// <summary>Sums their open vulnerabilities. The previous release lacks this method.</summary>
+    [Alias("Findings")]
+    Task<CompactFindings> Findings(ClusterList part);
 
     /// <inheritdoc cref="FindingSums.ForTotals"/>
     [Alias("HoleTotals")]

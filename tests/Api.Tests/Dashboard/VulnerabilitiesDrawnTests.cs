@@ -56,7 +56,9 @@ public sealed class VulnerabilitiesDrawnTests
             MoreMachines = 9950,
         };
 
-        var page = await Draw(Clean with { Fixes = [.. Enumerable.Range(0, 60).Select(number => wide with { Source = $"lib{number}" })] });
+        FixView[] fixes = [.. Enumerable.Range(0, 25).Select(number => wide with { Source = $"lib{number}" })];
+
+        var page = await Draw(Clean with { Fixes = fixes, MoreFixes = 35 });
 
         Assert.Contains("and 9,995 more", page, StringComparison.Ordinal);
         Assert.Contains("and 1,047 more", page, StringComparison.Ordinal);
@@ -78,17 +80,35 @@ public sealed class VulnerabilitiesDrawnTests
     }
 
     [Fact]
+    public async Task The_buttons_of_a_row_also_reach_the_machines_that_its_page_leaves_out()
+    {
+        var line = new FixLine(Openssl with { MoreMachines = 2, MoreHosts = 1 });
+        var whole = Openssl with { Machines = [Shop, Shop with { Name = "wiki" }, Shop with { Name = "pve1", IsHost = true }] };
+        Assert.True(Grant.TryParse($"operator@{Home}", out var grant));
+
+        var loaded = await line.LoadAllMachines(ClientWith(Clean with { Fixes = [Openssl with { Release = "Debian 12" }, whole] }));
+        var failed = await line.LoadAllMachines(new SaidClient(_ => new(503, [])));
+
+        Assert.Equal(["shop", "wiki"], loaded.Line!.Installable(new([grant])).Select(machine => machine.Name));
+        Assert.Null(failed.Line);
+        Assert.Equal("/campaigns/new", line.RollingUpdatePage(new([grant])));
+        Assert.Null(line.RollingUpdatePage(Rights.None));
+    }
+
+    [Fact]
     public async Task One_update_is_offered_for_all_fixes_of_a_guest_that_the_person_may_update()
     {
         MachineName[] machines =
-            [Shop, new("01JBBBBBBBBBBBBBBBBBBBBBBB", "pve1", Home, IsHost: true), Shop with { Name = "other", Cluster = Office }];
+            [Shop, new("01JBBBBBBBBBBBBBBBBBBBBBBB", "pve1", Home, IsHost: true), new($"{Office}-lxc-100", "other", Office, IsHost: false)];
         var fixes = Enumerable.Range(0, 52).Select(number => Openssl with { Source = $"lib{number}", Machines = machines });
         var leftover = Openssl with { State = FindingState.LeftOver };
-        FixLine[] lines = [.. fixes.Append(leftover).Select(fix => new FixLine(fix))];
-        Assert.True(Grant.TryParse($"operator@{Home}", out var grant));
+        var groups = fixes.Append(leftover).Select(fix => new FindingGroup(
+            fix.Release, default, [new("CVE-2099-1001", fix.Source, fix.Packages, "1", Fixed: null, fix.State)], fix.Machines));
+        var updatable = new Sight(new HashSet<ClusterId> { Home });
+        var (answer, _) = FindingMerging.GetPage(new(), [new([.. groups], [], 3)], HeldFixes.None, new(0, 25, 100), updatable, Day);
         await using var pages = DrawnPages.With(ClientWith(Clean));
 
-        var page = await pages.Draw<AllFixes>(new Dictionary<string, object?> { ["Lines"] = lines, ["Rights"] = new Rights([grant]) });
+        var page = await pages.Draw<AllFixes>(new Dictionary<string, object?> { ["Offers"] = answer.GuestsWithMostFixes });
 
         Assert.Contains("One update installs 52 fixes", page, StringComparison.Ordinal);
         Assert.Contains("Install all fixes: shop", page, StringComparison.Ordinal);
@@ -182,18 +202,20 @@ public sealed class VulnerabilitiesDrawnTests
         }
     }
 
-    private static SaidClient ClientWith(object answer)
+    private static SaidClient ClientWith(object answer, int? total = null)
     {
         FeedStatus debian = new(FeedName.Debian, Day, 1, [], IsOld: false, Problem: null);
         var status = new AdvisoryStatus(Download: false, IsOn: true, [debian, debian with { Name = FeedName.Exploited }]);
-        return new(path => new ApiAnswer(200, JsonSerializer.SerializeToUtf8Bytes(path is "/api/advisories" ? status : answer, Json)));
+        return new(path => new(200, JsonSerializer.SerializeToUtf8Bytes(path is "/api/advisories" ? status : answer, Json), total));
     }
 
     private static async Task<string> Draw(FleetFindings answer)
     {
-        await using var pages = DrawnPages.With(ClientWith(answer));
+        var client = ClientWith(answer, answer.Fixes.Count + answer.MoreFixes);
+        await using var pages = DrawnPages.With(client);
         var page = await pages.Draw<VulnerabilitiesPage>();
         Assert.Empty(pages.Thrown);
+        Assert.Contains("/api/vulnerabilities?page=1&per_page=25", client.Asked);
         return WebUtility.HtmlDecode(page);
     }
 }

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Updates;
@@ -55,6 +56,63 @@ public sealed class MergingTests
 
         Assert.Equal((6, 3), (fleet.MoreFixes, fleet.MoreUnknown));
         Assert.Equal([(10_000, 0), (10, 9990), (1, 0)], fleet.Fixes.Skip(4).Take(3).Select(fix => (fix.Machines.Count, fix.MoreMachines)));
+    }
+
+    [Theory]
+    [InlineData(0, "sudo openssl", 2)]
+    [InlineData(2, "vim tar", 0)]
+    [InlineData(4, "", 0)]
+    public void Every_page_has_the_totals_and_unknown_machines_of_the_whole_list(int skip, string sources, int more)
+    {
+        var (page, total) = GetPage(new(skip, Take: 2, MaxMachines: 1), Sight.All);
+
+        Assert.Equal((sources, more, 4), (string.Join(' ', page.Fixes.Select(fix => fix.Source)), page.MoreFixes, total));
+        Assert.Equal(new FindingTotals(1, 2, 1, 0, 0, 5, 0), page.Totals);
+        Assert.Equal(new AffectedMachines(Exploited: 1, Fixable: 4, OldCode: 1), page.Affected);
+        Assert.Single(page.Unknown);
+    }
+
+    [Fact]
+    public void Filters_apply_before_updates_and_machines_are_left_out()
+    {
+        var first = new FixQuery(Skip: 0, Take: 1, MaxMachines: 1);
+
+        var found = Assert.Single(Find(first with { Search = "CT102" }));
+
+        Assert.Equal(("openssl", "ct100", 3, 1), (found.Source, Assert.Single(found.Machines).Name, found.MoreMachines, found.MoreHosts));
+        Assert.Equal("tar", Assert.Single(Find(first with { State = FindingState.OldCode })).Source);
+        Assert.Equal("sudo", Assert.Single(Find(first with { Take = 4, OnlyExploited = true })).Source);
+        Assert.Equal("vim", Assert.Single(Find(first with { Package = "vim" })).Source);
+        Assert.Empty(Find(first with { Package = "vi" }));
+
+        static IReadOnlyList<FixView> Find(FixQuery query) => GetPage(query, Sight.All).Page.Fixes;
+    }
+
+    [Fact]
+    public void The_fixes_of_a_guest_are_counted_over_all_pages_for_a_user_who_may_update_it()
+    {
+        var first = new FixQuery(Skip: 0, Take: 1, MaxMachines: 1);
+
+        Assert.Equal([new MachineFixes(Guest(101), 3, InKernel: false)], GetPage(first, Sight.All).Page.GuestsWithMostFixes);
+        Assert.Empty(GetPage(first, new(new HashSet<ClusterId>())).Page.GuestsWithMostFixes!);
+    }
+
+    [Fact]
+    public void A_cached_sum_is_reused_only_while_its_machines_and_their_findings_are_the_same()
+    {
+        var cache = new FindingSumCache();
+        var machines = Enumerable.Range(100, FindingSumCache.ChunkSize + 1).Select(vmid => (Guest(vmid), FindingMatcher.NotRead)).ToArray();
+        var before = cache.Sum(machines);
+        var stopped = MachineFindings.Unknown(new(DoubtKind.NotChecked, "Stopped."));
+
+        machines[^1] = (machines[^1].Item1, stopped);
+        var after = cache.Sum(machines);
+        Assert.Same(before[0], after[0]);
+        Assert.Equal("Stopped.", Assert.Single(after[1].Unknown).Reason);
+
+        machines[^1] = (machines[^1].Item1 with { Name = "renamed" }, stopped);
+        Assert.Equal("renamed", Assert.Single(cache.Sum(machines)[1].Unknown).Machine.Name);
+        Assert.Equal(2, Assert.Single(cache.Sum(machines.Take(2))).Machines);
     }
 
     [Fact]
@@ -172,6 +230,19 @@ public sealed class MergingTests
 
         static PendingUpdate Update(int vmid, string installed, string available) =>
             new(Guest(vmid).AgentId, "ct", Cluster, "libssl3", installed, available, true, null, null, Noon, Noon);
+    }
+
+    private static (FleetFindings Page, int Total) GetPage(FixQuery query, Sight updatable)
+    {
+        FindingGroup[] groups =
+        [
+            Group([Open(Cve, "tar") with { State = FindingState.OldCode }], 101),
+            Group([Open(Cve, "vim")], 101),
+            Group([Open(Cve)], 102, 101, 100),
+            Group([Open(Cve)]) with { Machines = [new(Agent.Value, "pve1", Cluster, IsHost: true)] },
+            Group([Open("CVE-2026-0001", "sudo") with { ExploitedSince = Listed }], 101),
+        ];
+        return FindingMerging.GetPage(Book, [new(groups, [new(Guest(103), "Why.")], 5)], HeldFixes.None, query, updatable, Noon);
     }
 
     private static string Verdict(AdvisoryBook book, CveText[] texts, params CveAnswers[] clusters) =>

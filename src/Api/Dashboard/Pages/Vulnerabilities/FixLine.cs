@@ -1,3 +1,4 @@
+using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Vulnerabilities;
@@ -18,7 +19,10 @@ public sealed record FixLine(FixView Fix)
     public AcceptedRisk? Accepted { get; init; }
 
     /// <summary>True when one of its vulnerabilities is known to be exploited.</summary>
-    public bool IsExploited => Fix.Holes.Any(finding => finding.ExploitedSince is not null);
+    public bool IsExploited => Fix.IsExploited();
+
+    /// <summary>True when the row leaves out machines that are not hosts.</summary>
+    public bool HasMoreGuests => Fix.MoreMachines > (Fix.MoreHosts ?? 0);
 
     /// <summary>How it is meant.</summary>
     public Mood Mood => this switch
@@ -53,20 +57,44 @@ public sealed record FixLine(FixView Fix)
     public IReadOnlyList<MachineName> Installable(Rights rights) => [.. Operated(rights).Where(machine => !machine.IsHost)];
 
     /// <summary>The address of the rolling update of its hosts; null when the person may update none.</summary>
-    public string? RollingUpdatePage(Rights rights) =>
-        Operated(rights).Where(machine => machine.IsHost).Select(host => host.Cluster).Distinct().Take(2).ToArray() switch
+    public string? RollingUpdatePage(Rights rights)
+    {
+        if (Fix.MoreHosts > 0 && rights.Anywhere.HasFlag(Powers.Operate))
+        {
+            return "/campaigns/new"; // The hosts that are left out may be in any cluster.
+        }
+
+        return Operated(rights).Where(machine => machine.IsHost).Select(host => host.Cluster).Distinct().Take(2).ToArray() switch
         {
             [] => null,
             [var only] => $"/campaigns/new?cluster={only}",
             _ => "/campaigns/new",
         };
+    }
 
-    /// <summary>Whether a package, number, release or machine of it has a text.</summary>
-    public bool Has(string text) =>
-        Fix.Packages.Append(Fix.Source).Append(Fix.Release)
-            .Concat(Fix.Holes.Select(finding => finding.Cve))
-            .Concat(Fix.Machines.Select(machine => machine.Name))
-            .Any(name => name.Contains(text, StringComparison.OrdinalIgnoreCase));
+    /// <summary>Loads the machines that a page has left out of an installable fix, so that an installation reaches them too.</summary>
+    public async Task<(FixLine? Line, string? Problem)> LoadAllMachines(IDashboardClient client)
+    {
+        if (Fix.MoreMachines is 0)
+        {
+            return (this, null);
+        }
+
+        var package = Uri.EscapeDataString(Fix.Source);
+        var answer = await client.Get($"/api/vulnerabilities?package={package}&state=fixable&max_machines={FindingMerging.MostMachines}");
+        if (answer.Problem is { } problem)
+        {
+            return (null, problem.All);
+        }
+
+        var whole = answer.Read<FleetFindings>().Fixes.FirstOrDefault(fix => fix.Release == Fix.Release && fix.InKernel == Fix.InKernel);
+        if (whole is null)
+        {
+            return (null, "This fix is no longer listed as installable. Reload the page.");
+        }
+
+        return (this with { Fix = whole }, null);
+    }
 
     private static FixLine OfAlike(Finding[] findings, IReadOnlyList<MachineName> machines)
     {
