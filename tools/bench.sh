@@ -38,14 +38,14 @@ bench_command() {
     for project in "${projects[@]}"; do
         say "Benchmark $(basename "$(dirname "$project")")"
         dotnet run --project "$project" --configuration Release -p:UseSharedCompilation=true -- "${@:2}" | tee "$output" || stop "$project failed."
-        # figure NAME VALUE UNIT target OPERATOR NUMBER met|missed, at the end: what was measured and what was hoped for.
+        # figure NAME VALUE UNIT target|ceiling OPERATOR NUMBER met|missed, at the end: what was measured and what was hoped for.
         grep -v '^ *$' "$output" | tail -n 1 | grep -qE "$figure_line" || stop "$project does not end with its figures."
         if grep '^figure ' "$output" | grep -vE "$figure_line"; then stop "$project writes figures that cannot be read."; fi
         figures=$((figures + $(grep -c '^figure ' "$output")))
         missed=$((missed + $(grep -c '^figure .* missed$' "$output" || true)))
     done
     rm -f "$output"
-    say "$figures figures, $missed missed their target"
+    say "$figures figures, $missed missed their target or ceiling"
 }
 
 # Debian's package, unpacked and not installed: installed it would run as a service from then on.
@@ -57,4 +57,4 @@ get_node_exporter() {
         dpkg -x prometheus-node-exporter_*.deb .) || stop "The Debian package prometheus-node-exporter could not be fetched."
 }
 
-figure_line='^figure [^ ]+ -?[0-9.]+ [^ ]+ target (<|<=|>|>=|=) [0-9.]+ (met|missed)$'
+figure_line='^figure [^ ]+ -?[0-9.]+ [^ ]+ (target|ceiling) (<|<=|>|>=|=) [0-9.]+ (met|missed)$'

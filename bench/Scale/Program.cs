@@ -8,8 +8,8 @@ using NannyOrleans.Tests.Support;
 // Measures what a fleet with every feature on costs the server: docs/development/sizing.md is based on it. PostgreSQL, three silos and
 // two Api processes; agents by the thousand over real connections with real tokens. All of it, those agents included, on the same cores:
 // what is said of a process is its own, but there is nothing to spare beside it.
-// Arguments: the parts (writes, dispatch, fleet; without any, all), --quick, --hosts=N for another large size than 10,000, and --last
-// for that size alone.
+// Arguments: the parts (writes, dispatch, vulnerabilities, fleet; without any, all) and --quick. For fleet, --hosts=N sets another large
+// size than 10,000, and --last measures that size alone.
 const int WriteRounds = 5;
 const string HostsOption = "--hosts=";
 if (args is [ManyAgents.Argument])
@@ -49,6 +49,17 @@ if (Is("dispatch"))
 {
     await using var installation = await Installation.Start(postgres, updateChecks: "off");
     await Dispatch(installation);
+}
+
+if (Is("vulnerabilities"))
+{
+    var size = quick ? 60 : 3000;
+    await using var installation = await Installation.Start(postgres, updateChecks: "daily");
+    using var fleet = await WholeFleet.Start(installation, size, growth.FeedBytes);
+    await fleet.Enrol(Layout.HostsPerCluster);
+    await fleet.GrowTo(size);
+    await Task.Delay(growth.Window / 4); // the same rest after growing as in the fleet part
+    await new VulnerabilityPageFigures(fleet, samples: quick ? 50 : 300).Measure();
 }
 
 if (Is("fleet"))

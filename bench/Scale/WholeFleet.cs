@@ -155,6 +155,14 @@ internal sealed class WholeFleet(Installation installation, AgentProcess[] agent
         return succeeded.Sum();
     }
 
+    /// <summary>Starts the update of a host's database container, without waiting for it.</summary>
+    public Task StartUpdate(int host)
+    {
+        var vmid = 100 + (host % Layout.HostsPerCluster * Layout.GuestsPerHost) + Layout.DatabaseGuest;
+        var id = Layout.Text($"{Layout.Host(host).Cluster}-lxc-{vmid}");
+        return Send(HttpMethod.Post, "/api/patches", new { agent_id = id, mode = "apply" });
+    }
+
     /// <summary>Has a host report that one of its pools is degraded.</summary>
     public Task Degrade(DegradedPool pool) => AgentsOf(pool.Host / Layout.HostsPerCluster).Do(new() { Degrade = pool });
 

@@ -11,6 +11,10 @@ internal static class Figures
     public static void AtMost(string name, double value, string unit, double most) =>
         Lines.Add(Text($"figure {name} {value:F2} {unit} target <= {most:0.##} {(value <= most ? "met" : "missed")}"));
 
+    /// <summary>Notes a figure with a regression ceiling, which comes from an earlier measurement and is not a goal.</summary>
+    public static void Ceiling(string name, double value, string unit, double most) =>
+        Lines.Add(Text($"figure {name} {value:F2} {unit} ceiling <= {most:0.##} {(value <= most ? "met" : "missed")}"));
+
     /// <summary>Notes a figure that should be <paramref name="least"/> at least.</summary>
     public static void AtLeast(string name, double value, string unit, double least) =>
         Lines.Add(Text($"figure {name} {value:F2} {unit} target >= {least:0.##} {(value >= least ? "met" : "missed")}"));
