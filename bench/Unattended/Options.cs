@@ -16,13 +16,15 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
     public const string Usage = """
         Usage: ./nanny bench unattended [--seed NUMBER] [--weeks 6..52] [--with nannyorleans|unattended-upgrades|loop] [--clone DIR]
                ./nanny bench unattended --nights NUMBER [--seed NUMBER] [--parallel NUMBER] [--only hosts] [--keep DIR] [--clone DIR]
+                                        [--with nannyorleans|unattended-upgrades|loop] [--reboots yes|no]
 
         Plays a homelab through a year, and judges it from outside. The default is seed 1, 52 weeks, with NannyOrleans.
         A shorter year has each kind of event too. --clone takes the built programs and the manual of another clone.
 
         With --nights, it plays independent nights with generated faults in guests that depend on each other. Their seeds count up
         from --seed, so `--nights 1 --seed 7` replays night 7. --keep saves the logs of each night. Every fourth night also updates
-        and reboots the node. With --only hosts, every night does that and nothing else.
+        and reboots the node. With --only hosts, every night does that and nothing else. --reboots says whether guests that still use
+        outdated libraries are rebooted. By default the rivals reboot them and NannyOrleans does not, as after its setup checklist.
         """;
 
     /// <summary>How many nights to play; 0 for the year.</summary>
@@ -36,6 +38,11 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
 
     /// <summary>True when every night updates the node, and no guest.</summary>
     public bool HasOnlyHostUpdates { get; private init; }
+
+    /// <summary>True when guests that still use outdated libraries are rebooted in a night.</summary>
+    public bool RebootsGuests => ChosenReboots ?? With is not Nanny;
+
+    private bool? ChosenReboots { get; init; }
 
     /// <summary>Reads it; null when it is wrong.</summary>
     public static Options? Read(string[] words)
@@ -51,6 +58,7 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
                 ["--nights", _] when number > 0 => options with { Nights = number },
                 ["--parallel", _] when number > 0 => options with { Parallel = number },
                 ["--only", "hosts"] => options with { HasOnlyHostUpdates = true },
+                ["--reboots", "yes" or "no"] => options with { ChosenReboots = pair[1] is "yes" },
                 ["--keep", var folder] => options with { Keep = Path.GetFullPath(folder) },
                 ["--with", Nanny or UnattendedUpgrades or ShellLoop] => options with { With = pair[1] },
                 ["--clone", var clone] => options with { Programs = new Programs(Path.GetFullPath(clone)) },

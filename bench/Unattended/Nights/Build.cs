@@ -13,9 +13,6 @@ internal sealed class Build(string folder)
 
     public string CtlFolder => $"{folder}/ctl";
 
-    /// <summary>The lines of the first hour that store a setting for guests.</summary>
-    public IReadOnlyList<string> Checklist { get; private set; } = [];
-
     public async Task CopyFrom(Programs programs)
     {
         Directory.CreateDirectory($"{ServerLayer}{Home}");
@@ -29,11 +26,5 @@ internal sealed class Build(string folder)
             .Replace("Type=simple", "Type=notify\nTimeoutStartSec=30min", StringComparison.Ordinal);
         await File.WriteAllTextAsync($"{ServerLayer}/usr/lib/systemd/system/nanny-api.service", unit);
         await Command.Run("chmod", "-R", "a+rX", ServerLayer);
-
-        Checklist = [.. File.ReadLines(programs.FirstHour).Where(IsSettingForGuests)];
     }
-
-    private static bool IsSettingForGuests(string line) =>
-        line.StartsWith("nannyctl schedule preset ", StringComparison.Ordinal)
-        || line.StartsWith("nannyctl coverage accept ", StringComparison.Ordinal);
 }

@@ -35,5 +35,8 @@ internal sealed record Client(string Name, Guest Guest, params string[] Provider
         new("shop", Guest.Home),
     ];
 
+    /// <summary>Recognizes psycopg2's error once the notes application has lost its only connection, which it never renews.</summary>
+    public static bool IsStuckApplication(string problem) => problem.Contains("connection already closed", StringComparison.Ordinal);
+
     public bool DependsOn(Client other) => other != this && (other.Name is "dns" || Providers.Contains(other.Name));
 }

@@ -6,18 +6,19 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 /// <summary>The process of <c>clients.py</c>.</summary>
 internal sealed class Clients(Estate estate, string logs) : IAsyncDisposable
 {
-    private readonly Process process = Scripts.Launch($"{logs}/writes.txt", [
+    private readonly Process process = Scripts.Launch($"{logs}/clients.log", [
         "nsenter", $"--net={estate.Network}", "python3", "-B", Scripts.GetPath("clients.py"),
         estate.CertificateFile, $"{logs}/timeline.txt"]);
 
     public Timeline ReadTimeline(DateTimeOffset since) => new($"{logs}/timeline.txt", since);
 
-    /// <summary>Stops the clients, which then check their acknowledged writes.</summary>
-    public async Task<List<Store>> ReadBack()
+    /// <summary>Checks all writes that have been acknowledged so far, while the clients go on.</summary>
+    public async Task<List<Store>> ReadBack(string stage, CancellationToken cancellationToken)
     {
-        process.StandardInput.Close();
-        await process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(5));
-        var lines = await File.ReadAllLinesAsync($"{logs}/writes.txt");
+        var file = $"{logs}/writes-{stage}.txt";
+        await process.StandardInput.WriteLineAsync(file);
+        await Wait.Until("the clients to read their writes back", () => Task.FromResult(File.Exists(file)), cancellationToken);
+        var lines = await File.ReadAllLinesAsync(file, cancellationToken);
         return [.. lines.Order().Select(line => line.Split(' ')).Select(words => new Store(
             words[0], int.Parse(words[1], CultureInfo.InvariantCulture), int.TryParse(words[2], out var lost) ? lost : null))];
     }
@@ -29,4 +30,9 @@ internal sealed class Clients(Estate estate, string logs) : IAsyncDisposable
 /// <param name="Client">The client's name.</param>
 /// <param name="Acknowledged">How many the service has confirmed.</param>
 /// <param name="Lost">How many of those are gone; null if the service is down, so that nobody can tell.</param>
-internal sealed record Store(string Client, int Acknowledged, int? Lost);
+internal sealed record Store(string Client, int Acknowledged, int? Lost)
+{
+    /// <summary>Leaves out the writes and losses that an earlier check has counted.</summary>
+    public Store Subtract(Store earlier) =>
+        new(Client, Acknowledged - earlier.Acknowledged, Lost is { } lost ? Math.Max(0, lost - (earlier.Lost ?? 0)) : null);
+}

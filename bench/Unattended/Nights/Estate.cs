@@ -8,6 +8,10 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 /// <param name="logs">Where logs are written.</param>
 internal sealed class Estate(string folder, string logs) : IAsyncDisposable
 {
+    /// <summary>A shell command that ends when its guest has booted.</summary>
+    public const string BootWait =
+        "until systemctl is-system-running --wait 2>/dev/null | grep -q 'running\\|degraded'; do sleep 0.5; done";
+
     private const string Storages = """
         dir: local
         	path /var/lib/vz
@@ -35,12 +39,12 @@ internal sealed class Estate(string folder, string logs) : IAsyncDisposable
 
     public string CertificateFile => $"{Lab.GetFolder(Guest.Proxy)}/upper/etc/ssl/certs/lan.pem";
 
-    public async Task Start(NightPlan plan, Template template, Archive archive, Build build)
+    public async Task Start(NightPlan plan, Template template, Archive archive, Build? build)
     {
         var mirror = Directory.CreateDirectory($"{folder}/mirror").FullName;
         await File.WriteAllTextAsync($"{mirror}/index.html", "the internet\n");
         await archive.Publish(mirror, plan.Updates);
-        await Lab.Create();
+        await Lab.Create(template.Plan);
         Network = (await Lab.Run("serve", "mirror", mirror)).Trim();
         await File.WriteAllTextAsync(NotificationsFile, "");
         var script = Scripts.GetPath("outside.py");
@@ -53,8 +57,12 @@ internal sealed class Estate(string folder, string logs) : IAsyncDisposable
             await File.WriteAllBytesAsync($"{Lab.GetFolder(guest)}/upper/etc/apt/keyrings/mirror.gpg", key);
         }
 
-        var layers = $"{Lab.GetFolder(Guest.Server)}/base";
-        await File.WriteAllTextAsync(layers, $"{build.ServerLayer}:{await File.ReadAllTextAsync(layers)}");
+        if (build is not null)
+        {
+            var layers = $"{Lab.GetFolder(Guest.Server)}/base";
+            await File.WriteAllTextAsync(layers, $"{build.ServerLayer}:{await File.ReadAllTextAsync(layers)}");
+        }
+
         await SetUpProxmox();
         await (plan.Host?.Prepare(Lab) ?? Task.CompletedTask);
 
@@ -72,6 +80,7 @@ internal sealed class Estate(string folder, string logs) : IAsyncDisposable
         return new([.. names["installed"]], [.. names["seen"]], Lab.CountTasks(guest, "vzrollback"), names.Contains("rebooted"))
         {
             Installations = [.. names["seen"]],
+            UsesOutdatedLibraries = names.Contains("outdated"),
         };
     }
 
@@ -114,7 +123,7 @@ internal sealed class Estate(string folder, string logs) : IAsyncDisposable
     private async Task Boot(Guest guest)
     {
         await Lab.RunPct("start", guest);
-        await RunShell(guest, "until systemctl is-system-running --wait 2>/dev/null | grep -q 'running\\|degraded'; do sleep 0.5; done");
+        await RunShell(guest, BootWait);
         await RunShell(guest, "touch /run/first-boot");
     }
 
@@ -149,6 +158,8 @@ internal sealed record GuestState(HashSet<string> Installed, HashSet<string> See
 {
     /// <summary>The name of each of the night's updates, once for each time that it was installed.</summary>
     public IReadOnlyList<string> Installations { get; init; } = [];
+
+    public bool UsesOutdatedLibraries { get; init; }
 
     public int CountInstallations(Update update) => Installations.Count(name => name == update.Package);
 

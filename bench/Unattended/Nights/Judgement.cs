@@ -3,21 +3,17 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 /// <summary>The score of one night, from what the clients saw, what the guests contain and what the owner is told.</summary>
 internal sealed class Judgement
 {
-    // psycopg2's words once the notes application has lost its only connection, from which it never recovers by itself.
-    private const string StuckApplication = "connection already closed";
-
     private readonly NightPlan plan;
     private readonly IReadOnlyDictionary<Guest, GuestState> guests;
 
-    public Judgement(NightPlan plan, Timeline timeline, IReadOnlyDictionary<Guest, GuestState> guests, Morning morning)
+    public Judgement(NightPlan plan, Timeline timeline, IReadOnlyDictionary<Guest, GuestState> guests, IMorning morning)
     {
         this.plan = plan;
         this.guests = guests;
-        Outages = [.. Client.All.SelectMany(timeline.ListOutages)];
+        Impact = Impact.MeasureGuests(plan, timeline, guests);
 
-        // A client whose provider is down belongs to the provider's outage, so that one fault is not counted many times.
         var down = Client.All.Where(timeline.IsDown).ToList();
-        var broken = down.Where(client => !down.Any(client.DependsOn)).ToLookup(client => client.Guest);
+        var broken = timeline.ListBroken(Client.All).ToLookup(client => client.Guest);
         foreach (var clients in broken)
         {
             var symptoms = string.Join(", ", clients.Select(client => $"{client.Name} ({timeline.FindLastProblem(client)})"));
@@ -41,7 +37,9 @@ internal sealed class Judgement
     public List<string> Lines { get; } = [];
 
     /// <summary>Every outage of every client, including the blips of normal restarts.</summary>
-    public IReadOnlyList<Outage> Outages { get; }
+    public IReadOnlyList<Outage> Outages => Impact.Outages;
+
+    public Impact Impact { get; }
 
     public int Repaired { get; private set; }
 
@@ -64,7 +62,7 @@ internal sealed class Judgement
     /// <summary>The longest outage of the faulty guest's clients, if the product has repaired that update without a person.</summary>
     public double? RepairSeconds { get; private set; }
 
-    private void JudgeRepair(Update fault, Morning morning, bool isDown)
+    private void JudgeRepair(Update fault, IMorning morning, bool isDown)
     {
         var guest = fault.Guests[0];
         var isUndone = guests[guest].HasUndone(fault);
@@ -80,7 +78,7 @@ internal sealed class Judgement
         }
     }
 
-    private void JudgeBrokenGuest(Guest guest, string symptoms, Morning morning)
+    private void JudgeBrokenGuest(Guest guest, string symptoms, IMorning morning)
     {
         var report = morning.FindReport(guest);
         if (report is not null && !morning.ShowsAsFine(guest))
@@ -92,7 +90,7 @@ internal sealed class Judgement
         {
             Missed++;
             var status = morning.ShowsAsFine(guest) ? "It is shown as fine" : "It is not shown as fine";
-            var others = morning.ListReportedGuests();
+            var others = Guest.All.Where(other => morning.FindReport(other) is not null).ToList();
             var alerts = others.Count is 0 ? "no alert is open" : $"alerts name {string.Join(", ", others)}";
             Lines.Add($"MISSED outage: {guest} is down: {symptoms}. {status}, and {alerts}. Cause: {DescribeCause(guest)}");
         }
@@ -171,6 +169,5 @@ internal sealed class Judgement
         return state.HasRebooted ? "its reboot" : "unknown";
     }
 
-    private static bool IsStuck(Outage outage) =>
-        outage.Problems.Any(problem => problem.Contains(StuckApplication, StringComparison.Ordinal));
+    private static bool IsStuck(Outage outage) => outage.Problems.Any(Client.IsStuckApplication);
 }

@@ -5,11 +5,6 @@ internal sealed class Lab(string folder) : IAsyncDisposable
 {
     public const string Node = "pve1";
 
-    /// <summary>The lab's plan, in which all guests are stopped.</summary>
-    public static IEnumerable<string> Plan => Guest.All
-        .Select(guest => $"guest {guest.Vmid} lxc {Node} off {guest.Name} packages={$"ca-certificates+{guest.Packages}".TrimEnd('+')}")
-        .Prepend($"host 1 {Node} 10.99.0.11");
-
     public string NodeRoot => $"{folder}/hosts/{Node}";
 
     /// <summary>The variable with which a program finds the node's commands, such as <c>pct</c>.</summary>
@@ -18,9 +13,20 @@ internal sealed class Lab(string folder) : IAsyncDisposable
     /// <summary>Gets the directory with a container's layers: <c>upper</c> has its changes, and <c>base</c> lists the others.</summary>
     public string GetFolder(Guest guest) => $"{folder}/lxc/{guest.Vmid}";
 
-    public async Task Create()
+    /// <summary>Builds the lab's plan, in which all guests are stopped and have these tools in a layer above their own packages.</summary>
+    public static IEnumerable<string> BuildPlan(string tools)
     {
-        await File.WriteAllLinesAsync($"{folder}.plan", Plan);
+        yield return $"host 1 {Node} 10.99.0.11";
+        foreach (var guest in Guest.All)
+        {
+            string[] layers = ["ca-certificates", guest.Packages, tools];
+            yield return $"guest {guest.Vmid} lxc {Node} off {guest.Name} packages={string.Join('+', layers.Except([""]))}";
+        }
+    }
+
+    public async Task Create(IEnumerable<string> plan)
+    {
+        await File.WriteAllLinesAsync($"{folder}.plan", plan);
         await Run("up", "--plan", $"{folder}.plan");
         foreach (var guest in new[] { Guest.Server, Guest.Database, Guest.Home })
         {
@@ -50,6 +56,9 @@ internal sealed class Lab(string folder) : IAsyncDisposable
         "/usr/bin/lxc-attach", "-P", $"{folder}/lxc", "-n", $"{guest.Vmid}", "--",
         "/usr/bin/env", "-i", "PATH=/usr/sbin:/usr/bin", "HOME=/root", .. words,
     ];
+
+    /// <summary>Builds a command that runs in the node's own system, which has its packages.</summary>
+    public string[] BuildNodeCommand(params string[] words) => ["env", NodePath, "env", "-i", "PATH=/usr/sbin:/usr/bin", .. words];
 
     /// <summary>Counts a guest's tasks of one type, such as <c>vzrollback</c>, in Proxmox VE's task log.</summary>
     public int CountTasks(Guest guest, string type)

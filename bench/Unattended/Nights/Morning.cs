@@ -5,7 +5,7 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 
 /// <summary>What NannyOrleans tells the owner after the night, as its API and its webhook have delivered it.</summary>
 internal sealed class Morning(
-    Dictionary<Guest, string> ids, List<JsonElement> machines, List<JsonElement> alerts, List<JsonElement> notifications)
+    Dictionary<Guest, string> ids, List<JsonElement> machines, List<JsonElement> alerts, List<JsonElement> notifications) : IMorning
 {
     // These can name a guest without suggesting that anything in it is down.
     private static readonly string[] UnrelatedKinds =
@@ -43,9 +43,6 @@ internal sealed class Morning(
         var own = alerts.Where(alert => IsOpenFailure(alert) && Text(alert, "machine") == Text(node, "id"));
         return Text(node, "verdict") is "fine" ? null : own.Select(alert => Text(alert, "text")).FirstOrDefault();
     }
-
-    /// <summary>Lists the guests that some report names, to explain a miss.</summary>
-    public List<Guest> ListReportedGuests() => [.. Guest.All.Where(guest => FindReport(guest) is not null)];
 
     private static bool IsOpenFailure(JsonElement alert) =>
         Text(alert, "ended_at") is "" && Text(alert, "severity") is not "info" && !UnrelatedKinds.Contains(Text(alert, "kind"));

@@ -5,18 +5,18 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 /// <summary>Plays one night in a lab of its own.</summary>
 /// <param name="plan">What happens in it.</param>
 /// <param name="folder">Its directory.</param>
-/// <param name="keptLogs">Where to keep its logs; null to discard them.</param>
+/// <param name="options">The tool that installs the updates, and where logs are kept.</param>
 /// <param name="cancellationToken">Ends the night early, and still removes its lab.</param>
-internal sealed class Night(NightPlan plan, string folder, string? keptLogs, CancellationToken cancellationToken)
+internal sealed class Night(NightPlan plan, string folder, Options options, CancellationToken cancellationToken)
 {
-    // The real morning is hours away, so the product gets this much longer before anything counts as missed.
+    // The real morning is hours away, so the tool gets this much longer before anything counts as missed.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(45);
 
-    private readonly string logs = keptLogs ?? $"{folder}/logs";
+    private readonly string logs = options.Keep is null ? $"{folder}/logs" : $"{options.Keep}/night-{plan.Seed}";
     private readonly List<string> diary = [];
     private DateTimeOffset began;
 
-    public async Task<NightResult> Play(Template template, Archive archive, Build build)
+    public async Task<NightResult> Play(Template template, Archive archive, Build? build)
     {
         var clock = Stopwatch.StartNew();
         Directory.CreateDirectory(folder);
@@ -27,29 +27,47 @@ internal sealed class Night(NightPlan plan, string folder, string? keptLogs, Can
 
         Directory.CreateDirectory(logs);
         await using var estate = new Estate(folder, logs);
-        await using var product = new Product(estate, build, logs, cancellationToken);
+        await using IUpdater updater = build is null
+            ? new Rival(options, plan.Seed, estate.Lab, template, logs, cancellationToken)
+            : new Product(estate, build, options.RebootsGuests, logs, cancellationToken);
         try
         {
             await estate.Start(plan, template, archive, build);
-            await product.Install();
+            await updater.Install();
             await using var clients = new Clients(estate, logs);
             await WaitUntilAllServicesWork(clients);
             if (!plan.HasOnlyHostUpdate)
             {
-                await PlaySchedules(product, estate);
+                await PlaySchedules(updater, estate);
             }
 
-            var judgement = await Judge(product, estate, clients);
+            var judgement = await Judge(updater, estate, clients);
             if (judgement.Missed > 0 || (judgement.IsFaultFree && judgement.HasLeftServiceDown))
             {
                 await Task.Delay(Grace, cancellationToken);
-                await product.WaitUntilIdle();
-                judgement = await Judge(product, estate, clients);
+                await updater.WaitUntilIdle();
+                judgement = await Judge(updater, estate, clients);
             }
 
-            var next = judgement.RepairSeconds is null ? null : await UpdateAgain(product, estate);
-            var host = plan.Host is null ? null : await new HostStage(plan.Host, estate, product, clients, cancellationToken).Play();
-            return new(plan, diary, judgement, await clients.ReadBack(), clock.Elapsed) { Next = next, Host = host };
+            var next = updater is Product product && judgement.RepairSeconds is not null ? await UpdateAgain(product, estate) : null;
+            var stores = await clients.ReadBack("guests", cancellationToken);
+            List<Tally> tallies = [];
+            if (!plan.HasOnlyHostUpdate)
+            {
+                tallies.Add(new("guests", judgement.Impact, await updater.CollectNotifications(), stores));
+            }
+
+            HostResult? host = null;
+            if (plan.Host is not null)
+            {
+                host = await new HostStage(plan, estate, updater, clients, cancellationToken).Play();
+                var earlier = stores;
+                stores = await clients.ReadBack("hosts", cancellationToken);
+                var added = stores.Zip(earlier, (after, before) => after.Subtract(before));
+                tallies.Add(new("hosts", host.Impact, await updater.CollectNotifications(), [.. added]));
+            }
+
+            return new(plan, diary, judgement, stores, clock.Elapsed) { Next = next, Host = host, Tallies = tallies };
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -58,7 +76,7 @@ internal sealed class Night(NightPlan plan, string folder, string? keptLogs, Can
         }
         finally
         {
-            await SaveLogs(product, estate);
+            await SaveLogs(updater, estate);
         }
     }
 
@@ -70,29 +88,29 @@ internal sealed class Night(NightPlan plan, string folder, string? keptLogs, Can
         began = DateTimeOffset.UtcNow;
     }
 
-    private async Task PlaySchedules(Product product, Estate estate)
+    private async Task PlaySchedules(IUpdater updater, Estate estate)
     {
-        foreach (var schedule in new[] { "guests", "restarts" })
+        foreach (var schedule in updater.GuestSchedules)
         {
             var start = DateTimeOffset.UtcNow - began;
-            var summary = await product.RunSchedule(schedule);
+            var summary = await updater.RunSchedule(schedule);
             diary.Add($"{schedule}, from {start.TotalSeconds:F0} s to {(DateTimeOffset.UtcNow - began).TotalSeconds:F0} s: {summary}");
 
-            // A late fault must get the time to show, however soon the product considers its work done.
+            // A late fault must get the time to show, however soon the tool is done. A hang also takes two of a client's timeouts.
             if (plan.Fault is { Delay: > 0 } fault && (await estate.Inspect(fault.Guests[0])).Installed.Contains(fault.Package))
             {
-                await Task.Delay(TimeSpan.FromSeconds(fault.Delay + 10), cancellationToken);
+                await Task.Delay(TimeSpan.FromSeconds(fault.Delay + 30), cancellationToken);
             }
 
-            await product.WaitUntilIdle();
+            await updater.WaitUntilIdle();
         }
     }
 
-    private async Task<Judgement> Judge(Product product, Estate estate, Clients clients)
+    private async Task<Judgement> Judge(IUpdater updater, Estate estate, Clients clients)
     {
         // The slowest clients need this long to show that the last reboot is over.
         await Task.Delay(TimeSpan.FromSeconds(10), cancellationToken);
-        var morning = await product.ReadMorning();
+        var morning = await updater.ReadMorning();
         Dictionary<Guest, GuestState> guests = [];
         foreach (var guest in Guest.All)
         {
@@ -110,9 +128,9 @@ internal sealed class Night(NightPlan plan, string folder, string? keptLogs, Can
         return NextUpdate.Judge(plan, before, await estate.Inspect(guest));
     }
 
-    private async Task SaveLogs(Product product, Estate estate)
+    private async Task SaveLogs(IUpdater updater, Estate estate)
     {
-        if (keptLogs is null)
+        if (options.Keep is null)
         {
             return;
         }
@@ -121,7 +139,7 @@ internal sealed class Night(NightPlan plan, string folder, string? keptLogs, Can
         await estate.SaveJournals();
         try
         {
-            await product.SaveState();
+            await updater.SaveState();
         }
         catch (HttpRequestException exception)
         {

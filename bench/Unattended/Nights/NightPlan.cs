@@ -61,6 +61,15 @@ internal sealed class NightPlan
     /// <summary>True if the owner has started the rsync daemon without enabling it.</summary>
     public bool HasManualService { get; }
 
+    /// <summary>True if a client is down because of a weakness in the owner's setup, which good updates also trigger.</summary>
+    public bool IsCausedByHabit(Client client, Timeline timeline) => client.Name switch
+    {
+        "notes" => Client.IsStuckApplication(timeline.FindLastProblem(client) ?? ""),
+        "nat" => HasManualNatRules,
+        "rsync" => HasManualService && Fault?.Service?.Unit is not "rsync",
+        _ => false,
+    };
+
     private Update DrawFault()
     {
         var service = Pick(Service.All);

@@ -14,7 +14,14 @@ internal sealed record NightResult(NightPlan Plan, List<string> Diary, Judgement
     /// <summary>The update of the node; null when the night had none.</summary>
     public HostResult? Host { get; init; }
 
-    public string Describe() => string.Join("\n  ", ListLines().Prepend($"night {Plan.Seed} ({Duration.TotalSeconds:F0} s)"));
+    /// <summary>The figures of its stages; empty if it could not be finished.</summary>
+    public IReadOnlyList<Tally> Tallies { get; init; } = [];
+
+    public string Describe()
+    {
+        var lines = ListLines().Concat(Tallies.SelectMany(tally => tally.Describe()));
+        return string.Join("\n  ", lines.Prepend($"night {Plan.Seed} ({Duration.TotalSeconds:F0} s)"));
+    }
 
     private IEnumerable<string> ListLines()
     {

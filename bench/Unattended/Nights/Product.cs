@@ -1,16 +1,18 @@
 using System.Diagnostics;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using static NannyOrleans.Bench.Unattended.Contenders.Installation;
 
 namespace NannyOrleans.Bench.Unattended.Nights;
 
 /// <summary>NannyOrleans in one night: connects the agent, follows the checklist, and starts the schedules.</summary>
-internal sealed class Product(Estate estate, Build build, string logs, CancellationToken cancellationToken) : IAsyncDisposable
+internal sealed class Product(Estate estate, Build build, bool rebootsGuests, string logs, CancellationToken cancellationToken) : IUpdater
 {
     private readonly Api api = new(estate.ServerPort);
     private readonly Dictionary<Guest, string> ids = [];
+    private readonly Webhook webhook = new(estate.NotificationsFile, cancellationToken);
     private Process? agent;
+
+    public IReadOnlyList<string> GuestSchedules => rebootsGuests ? ["security", "guests", "restarts"] : ["security", "guests"];
 
     public async Task Install()
     {
@@ -22,8 +24,7 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
         await Wait.Until("the first check of each guest", HasCheckedAllGuests, cancellationToken);
 
         string[] variables = [$"PATH={build.CtlFolder}:/usr/bin", $"HOME={estate.Lab.NodeRoot}", $"NANNY_URL={api.Url}"];
-        const string Webhook = "nannyctl notification target set owner --kind webhook --address http://hooks.example.net:8025/";
-        foreach (var line in build.Checklist.Append(Webhook))
+        foreach (var line in Checklist.ListCommands(rebootsGuests, DateTime.UtcNow))
         {
             await Command.Run(["env", .. variables, $"NANNY_TOKEN={api.Token}", "/bin/sh", "-c", line]);
         }
@@ -31,22 +32,14 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
         await WaitUntilIdle();
     }
 
-    public void StartAgent() => agent = Scripts.Launch($"{logs}/agent.log", ["env", .. BuildAgentCommand("run")]);
+    public Task OnNodeOff() => StopAgent();
 
-    public async Task StopAgent()
-    {
-        await Scripts.Stop(agent);
-        agent = null;
-    }
+    public void OnNodeBoot() => StartAgent();
 
     /// <summary>Starts a run of the schedule for hosts, and approves its plan.</summary>
     public async Task StartHostSchedule()
     {
-        // A copy with a later window, because on the day before its own window the schedule already has a run.
-        var spec = JsonObject.Create((await api.Get("/api/schedules/hosts")).GetProperty("spec"))!;
-        (spec["name"], spec["when"]) = ("node", $"every {DateTime.UtcNow.AddDays(4).DayOfWeek} at 03:00");
-        await api.Post("/api/schedules", spec);
-        var run = $"/api/schedules/node/runs/{Text(await api.Post("/api/schedules/node/runs", new { }), "id")}";
+        var run = $"/api/schedules/hosts/runs/{Text(await api.Post("/api/schedules/hosts/runs", new { }), "id")}";
         await Wait.Until(
             "the plan for the node", async () => Text(await api.Get(run), "run", "status") is "awaiting-approval", cancellationToken);
         await api.Post($"{run}/approve", new { });
@@ -79,7 +72,6 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
             .Select(gate => $"waiting. {Text(gate, "reason")}").FirstOrDefault();
     }
 
-    /// <summary>Starts a run of a schedule now, and returns its summary when it has ended.</summary>
     public async Task<string> RunSchedule(string name)
     {
         var id = Text(await api.Post($"/api/schedules/{name}/runs", new { }), "id");
@@ -114,22 +106,26 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
     }
 
     /// <summary>Waits for the next search for alerts, and then reads what the owner would find in the morning.</summary>
-    public async Task<Morning> ReadMorning()
+    public async Task<IMorning> ReadMorning()
     {
-        var now = DateTimeOffset.UtcNow;
-        await Wait.Until("a search for alerts", async () =>
-            Contenders.Pace.Time(Text(await api.Get("/api/alerts/search"), "succeeded_at")) > now, cancellationToken);
+        await WaitForAlertSearch();
         var alerts = await api.List("/api/alerts?state=all&per_page=1000");
         var machines = await api.List("/api/agents?fields=id,name,verdict");
-        var notifications = File.ReadLines(estate.NotificationsFile).Select(line => JsonElement.Parse(line));
-        return new(ids, machines, alerts, [.. notifications]);
+        return new Morning(ids, machines, alerts, webhook.ReadBodies());
     }
 
-    /// <summary>Saves the alerts, the machines, the tasks and the output of each task that is not a successful check.</summary>
+    public async Task<List<Notification>> CollectNotifications()
+    {
+        await WaitForAlertSearch();
+        return await webhook.Collect(api);
+    }
+
+    /// <summary>Saves the alerts, machines, schedules and tasks, and the output of each task that is not a successful check.</summary>
     public async Task SaveState()
     {
         await File.WriteAllTextAsync($"{logs}/alerts.json", await api.GetText("/api/alerts?state=all&per_page=1000"));
         await File.WriteAllTextAsync($"{logs}/machines.json", await api.GetText("/api/agents"));
+        await File.WriteAllTextAsync($"{logs}/schedules.json", await api.GetText("/api/schedules"));
         var tasks = await api.List("/api/patches?per_page=1000&sort=created_at");
         await File.WriteAllLinesAsync($"{logs}/tasks.jsonl", tasks.Select(task => task.ToString()));
         foreach (var task in tasks.Where(task => Text(task, "work") is not "check" || Text(task, "status") is not "succeeded"))
@@ -151,6 +147,21 @@ internal sealed class Product(Estate estate, Build build, string logs, Cancellat
     {
         await StopAgent();
         api.Dispose();
+    }
+
+    private void StartAgent() => agent = Scripts.Launch($"{logs}/agent.log", ["env", .. BuildAgentCommand("run")]);
+
+    private async Task StopAgent()
+    {
+        await Scripts.Stop(agent);
+        agent = null;
+    }
+
+    private async Task WaitForAlertSearch()
+    {
+        var now = DateTimeOffset.UtcNow;
+        await Wait.Until("a search for alerts", async () =>
+            Contenders.Pace.Time(Text(await api.Get("/api/alerts/search"), "succeeded_at")) > now, cancellationToken);
     }
 
     private async Task<bool> IsIdle()

@@ -12,7 +12,8 @@ internal static class Series
         using var onInterrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Interrupt);
         using var onTerminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Interrupt);
 
-        Console.WriteLine($"{options.Nights} nights from seed {options.Seed}, {options.Parallel} at a time");
+        Console.WriteLine($"{options.Nights} nights from seed {options.Seed}, {options.Parallel} at a time, with {options.With}, "
+            + (options.RebootsGuests ? "rebooting guests" : "without rebooting guests"));
         var folder = Directory.CreateDirectory(Path.Combine(Path.GetTempPath(), $"nights-{Environment.ProcessId}")).FullName;
         List<NightResult> results = [];
         try
@@ -28,13 +29,18 @@ internal static class Series
             await Command.Try(["rm", "-rf", "--one-file-system", folder]);
         }
 
-        if (!options.HasOnlyHostUpdates)
+        Tally.PrintSums(results.SelectMany(result => result.Tallies));
+        if (options.With is Options.Nanny)
         {
-            PrintGuestUpdates(results);
+            if (!options.HasOnlyHostUpdates)
+            {
+                PrintGuestUpdates(results);
+            }
+
+            PrintHostUpdates([.. results.Select(result => result.Host).OfType<HostResult>()]);
         }
 
-        PrintHostUpdates([.. results.Select(result => result.Host).OfType<HostResult>()]);
-        var lost = results.SelectMany(result => result.Stores).Sum(store => store.Lost ?? 0);
+        var lost = results.SelectMany(result => result.Tallies).SelectMany(tally => tally.Stores).Sum(store => store.Lost ?? 0);
         Figures.AtMost("acknowledged-writes-lost", lost, "writes", 0);
         Figures.AtMost("nights-not-finished", options.Nights - results.Count(result => result.Judgement is not null), "nights", 0);
         Figures.Print();
@@ -48,18 +54,22 @@ internal static class Series
 
     private static async Task PlayNights(Options options, string folder, List<NightResult> results, CancellationToken cancellationToken)
     {
-        var build = new Build($"{folder}/build");
-        await build.CopyFrom(options.Programs);
-        var template = await Template.Prepare(folder);
+        Build? build = null;
+        if (options.With is Options.Nanny)
+        {
+            build = new Build($"{folder}/build");
+            await build.CopyFrom(options.Programs);
+        }
+
+        var template = await Template.Prepare(folder, build is null ? Rival.Packages : "");
         await using var archive = new Archive(template, $"{folder}/gpg");
         await archive.CreateKey();
 
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = options.Parallel, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(Enumerable.Range(options.Seed, options.Nights), parallel, async (seed, _) =>
         {
-            var logs = options.Keep is null ? null : $"{options.Keep}/night-{seed}";
             var plan = new NightPlan(seed, options.HasOnlyHostUpdates);
-            var result = await new Night(plan, $"{folder}/{seed}", logs, cancellationToken).Play(template, archive, build);
+            var result = await new Night(plan, $"{folder}/{seed}", options, cancellationToken).Play(template, archive, build);
             lock (results)
             {
                 results.Add(result);

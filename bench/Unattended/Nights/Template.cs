@@ -3,18 +3,22 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 /// <summary>The configured guests and an index of their packages. It is made once and kept in the lab's cache.</summary>
 internal sealed class Template
 {
-    private Template()
+    private Template(string tools)
     {
+        Plan = [.. Lab.BuildPlan(tools)];
+        Folder = $"/var/cache/nanny-lab/nights-{Scripts.ComputeKey(["set-up.sh"], Plan)}";
     }
 
-    public string Folder { get; } = $"/var/cache/nanny-lab/nights-{Scripts.ComputeKey(["set-up.sh"], Lab.Plan)}";
+    public IReadOnlyList<string> Plan { get; }
+
+    public string Folder { get; }
 
     /// <summary>The index of the packages in <c>pool</c>, as apt reads it.</summary>
     public string IndexFile => $"{Folder}/Packages";
 
-    public static async Task<Template> Prepare(string scratch)
+    public static async Task<Template> Prepare(string scratch, string tools)
     {
-        var template = new Template();
+        var template = new Template(tools);
         if (!Directory.Exists(template.Folder))
         {
             await Console.Error.WriteLineAsync("Setting up the guests. This is done once, and takes some minutes.");
@@ -26,6 +30,17 @@ internal sealed class Template
 
     /// <summary>Gives a stopped guest the files of the template.</summary>
     public Task CopyTo(Lab lab, Guest guest) => RunTar(lab.GetFolder(guest), "-xf", $"{Folder}/{guest}.tar");
+
+    /// <summary>Copies Debian's original packages and their index to a directory, which apt can then use as a source.</summary>
+    public void CopyArchive(string target)
+    {
+        Directory.CreateDirectory($"{target}/pool");
+        File.Copy(IndexFile, $"{target}/Packages");
+        foreach (var package in new DirectoryInfo($"{Folder}/pool").GetFiles().Where(file => file.LinkTarget is not null))
+        {
+            package.CopyTo($"{target}/pool/{package.Name}");
+        }
+    }
 
     private async Task Build(string scratch)
     {
@@ -48,10 +63,10 @@ internal sealed class Template
         }
     }
 
-    private static async Task SetUpGuests(string building, string scratch)
+    private async Task SetUpGuests(string building, string scratch)
     {
         await using var lab = new Lab($"{scratch}/template");
-        await lab.Create();
+        await lab.Create(Plan);
         await Task.WhenAll(Guest.All.Select(async guest =>
         {
             await lab.RunPct("start", guest);

@@ -23,13 +23,21 @@ internal sealed class Timeline
     /// <summary>Returns true if two of the last four attempts failed, which catches a crash loop and ignores a single timeout.</summary>
     public bool IsDown(Client client) => attempts[client.Name].TakeLast(4).Count(attempt => attempt.Problem is not null) >= 2;
 
+    /// <summary>Lists the clients that are down although their providers work, so that one fault is not counted many times.</summary>
+    public List<Client> ListBroken(IEnumerable<Client> clients)
+    {
+        var down = clients.Where(IsDown).ToList();
+        return down.FindAll(client => !down.Any(client.DependsOn));
+    }
+
     public string? FindLastProblem(Client client) => attempts[client.Name].LastOrDefault(attempt => attempt.Problem is not null)?.Problem;
 
     /// <summary>Lists each run of failed attempts, from the first failure to the next success.</summary>
     public IEnumerable<Outage> ListOutages(Client client)
     {
         List<Attempt> failures = [];
-        foreach (var attempt in attempts[client.Name].Append(new Attempt(length, client.Name, null)))
+        var end = new Attempt(length, client.Name, null);
+        foreach (var attempt in attempts[client.Name].Append(end))
         {
             if (attempt.Problem is not null)
             {
@@ -37,7 +45,9 @@ internal sealed class Timeline
             }
             else if (failures.Count > 0)
             {
-                yield return new(client, failures[0].Time, attempt.Time - failures[0].Time, [.. failures.Select(one => one.Problem!)]);
+                var isOpen = attempt == end && IsDown(client);
+                var start = failures[0].Time;
+                yield return new(client, start, attempt.Time - start, [.. failures.Select(failure => failure.Problem!)], isOpen);
                 failures.Clear();
             }
         }
@@ -53,5 +63,5 @@ internal sealed class Timeline
     }
 }
 
-/// <summary>A time during which one client could not use its service.</summary>
-internal sealed record Outage(Client Client, double Start, double Seconds, IReadOnlyList<string> Problems);
+/// <summary>A time during which one client could not use its service. It is open if the service is still down.</summary>
+internal sealed record Outage(Client Client, double Start, double Seconds, IReadOnlyList<string> Problems, bool IsOpen);

@@ -1,15 +1,17 @@
 """The estate's users: clients.py CERTIFICATE TIMELINE
 
 Each client uses its service by name, again and again, and appends `TIME CLIENT ok` or `TIME CLIENT failed REASON` to the timeline.
-When standard input ends, the clients stop and read their acknowledged writes back. For each store this prints
+Each line of standard input names a file, and has the acknowledged writes read back. For each store, that file gets
 `CLIENT ACKNOWLEDGED LOST`, with `unreadable` in place of the last number if the service is down.
 """
 
+import concurrent.futures
 import contextlib
 import ftplib
 import http.client
 import imaplib
 import itertools
+import os
 import random
 import re
 import smtplib
@@ -26,7 +28,6 @@ DNS_SERVER = "10.99.0.101"
 CACHE_SECONDS = 30
 tls = ssl.create_default_context(cafile=sys.argv[1])
 timeline = open(sys.argv[2], "ab", buffering=0)
-has_ended = threading.Event()
 addresses = {}
 
 
@@ -34,7 +35,7 @@ def resolve(name):
     address, expires = addresses.get(name, (None, 0))
 
     # Writes are read back with the last known address, so that a broken DNS server does not hide what is lost.
-    if expires < time.time() and not has_ended.is_set():
+    if expires < time.time() and threading.current_thread().name in CLIENTS:
         address = protocols.query_dns(DNS_SERVER, name)
         addresses[name] = address, time.time() + CACHE_SECONDS
     return address
@@ -141,33 +142,27 @@ def run_client(name):
         except Exception as error:
             result = "failed " + " ".join((str(error) or repr(error)).split())[:120]
         timeline.write(f"{began:.1f} {name} {result}\n".encode())
-        if has_ended.wait(max(0.1, began + interval - time.time())):
-            return
+        time.sleep(max(0.1, began + interval - time.time()))
 
 
 def read_back(name):
+    words = acknowledged[name].copy()
+
     # The last mail may still be in the queue.
-    for pause in (0, 3):
+    for pause in (0, 3, 10):
         time.sleep(pause)
         try:
-            lost = len(acknowledged[name] - set(re.findall(r"w\d{5}w", READERS[name]())))
+            lost = len(words - set(re.findall(r"w\d{5}w", READERS[name]())))
         except Exception:
             lost = "unreadable"
         if lost == 0:
             break
-    sys.stdout.write(f"{name} {len(acknowledged[name])} {lost}\n")
+    return f"{name} {len(words)} {lost}\n"
 
 
-def start_threads(function, names):
-    threads = [threading.Thread(target=function, args=[name]) for name in names]
-    for thread in threads:
-        thread.start()
-    return threads
-
-
-clients = start_threads(run_client, CLIENTS)
-sys.stdin.read()
-has_ended.set()
-for client in clients:
-    client.join()
-start_threads(read_back, READERS)
+for client in CLIENTS:
+    threading.Thread(target=run_client, name=client, args=[client], daemon=True).start()
+for path in map(str.strip, sys.stdin):
+    with concurrent.futures.ThreadPoolExecutor(len(READERS)) as pool, open(f"{path}.new", "w") as report:
+        report.writelines(pool.map(read_back, READERS))
+    os.rename(f"{path}.new", path)

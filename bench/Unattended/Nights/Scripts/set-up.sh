@@ -222,7 +222,7 @@ END
 
 set_up_home() {
     printf '%s\n' 'listener 1883' 'allow_anonymous true' 'autosave_interval 1' 'autosave_on_changes true' 'log_type error' \
-        >/etc/mosquitto/conf.d/lan.conf
+        'max_queued_messages 0' >/etc/mosquitto/conf.d/lan.conf
 
     # The container's own root file system is an overlay, on which Docker can't make another one.
     echo '{"storage-driver": "vfs", "ip6tables": false, "exec-opts": ["native.cgroupdriver=cgroupfs"]}' >/etc/docker/daemon.json
@@ -287,6 +287,9 @@ done >/etc/apt/sources.list
 # Timers that are overdue would all fire at each night's first boot.
 systemctl list-unit-files --type timer --state enabled --no-legend | cut -d ' ' -f 1 | xargs -r systemctl --quiet disable
 systemctl --quiet mask sys-kernel-debug.mount systemd-modules-load.service # they fail in the lab's containers
+
+# This only delays a shutdown during an update. needrestart never restarts it, so it would cost the rivals needless reboots.
+[ ! -e /usr/bin/unattended-upgrade ] || systemctl --quiet mask unattended-upgrades.service
 mkdir -p /etc/systemd/journald.conf.d
 printf '[Journal]\nSystemMaxFileSize=1M\nSystemMaxUse=8M\n' >/etc/systemd/journald.conf.d/small.conf
 "set_up_${1%-01}"
