@@ -4,7 +4,7 @@ using NannyOrleans.Bench.Unattended.World;
 
 namespace NannyOrleans.Bench.Unattended;
 
-/// <summary>The homelab's owner. They repair what is broken, whether they were told or not, and give the passphrase.</summary>
+/// <summary>The homelab's owner. They repair what is broken, whether they were told or not, and do what they are asked to.</summary>
 internal sealed class Owner(Homelab homelab, IContender contender, Judge judge)
 {
     private bool hasPinnedImage;
@@ -15,18 +15,32 @@ internal sealed class Owner(Homelab homelab, IContender contender, Judge judge)
         var hasActed = false;
         foreach (var (machine, truth) in truths)
         {
-            if (machine == Machine.Vault && (truth.Trouble is not null || judge.IsOwnerToldOfOldCode))
+            if (truth.Trouble is not null && machine != Machine.Vault)
             {
-                await Unlock(restartsFirst: judge.IsOwnerToldOfOldCode);
-                await contender.Check(machine);
-                hasActed = true;
+                await Repair(machine, homelab.Published.FirstOrDefault(release => release.IsBad && truth.Has(release)));
+            }
+            else if (!machine.IsHost && judge.IsRebootRequested(machine))
+            {
+                await Reboot(machine);
             }
             else if (truth.Trouble is not null)
             {
-                await Repair(machine, homelab.Published.FirstOrDefault(release => release.IsBad && truth.Has(release)));
-                await contender.Check(machine);
-                hasActed = true;
+                judge.NoteAction(OwnerAction.Unlock, $"unlocks {machine}", isNeeded: true);
+                await homelab.Run(machine, "unlock");
             }
+            else
+            {
+                continue;
+            }
+
+            await contender.Check(machine);
+            hasActed = true;
+        }
+
+        foreach (var action in await contender.Answer())
+        {
+            judge.NoteAnswer(action);
+            hasActed |= action is OwnerAction.Resume;
         }
 
         return hasActed;
@@ -42,21 +56,21 @@ internal sealed class Owner(Homelab homelab, IContender contender, Judge judge)
         }
     }
 
-    private async Task Unlock(bool restartsFirst)
+    private async Task Reboot(Machine guest)
     {
-        judge.NoteAction($"{(restartsFirst ? "restarts and unlocks" : "unlocks")} {Machine.Vault}", isNeeded: true);
-        if (restartsFirst)
+        judge.NoteAction(OwnerAction.Reboot, $"reboots {guest}", isNeeded: true);
+        await homelab.Restart(guest);
+        if (guest == Machine.Vault)
         {
-            await homelab.Restart(Machine.Vault);
+            await homelab.Run(guest, "unlock");
         }
 
-        await homelab.Run(Machine.Vault, "unlock");
+        await homelab.UntilBooted(guest);
     }
 
     private async Task Repair(Machine machine, Release? bad)
     {
-        // Nothing can take a container with a bind mount back by itself.
-        judge.NoteAction($"repairs {machine}", isNeeded: machine == Machine.Files && bad is not null);
+        judge.NoteAction(OwnerAction.Repair, $"repairs {machine}", isNeeded: false);
         if (bad is { Source: Release.Image })
         {
             hasPinnedImage = true;

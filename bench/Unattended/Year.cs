@@ -8,21 +8,24 @@ namespace NannyOrleans.Bench.Unattended;
 /// <summary>Plays the scenario's events and the contender's moments in their order, and shows each day that matters to the judge.</summary>
 internal sealed class Year(Scenario scenario, Homelab homelab, IContender contender, Judge judge)
 {
-    // In UTC. It is 10:00 or 11:00 in the first hour's time zone.
+    // In UTC. It is 10:00 or 11:00 in the homelab's time zone.
     private const int MorningHour = 9;
 
     private readonly List<YearEvent> agenda = [.. scenario.Events];
     private readonly Belongings belongings = new(homelab);
     private readonly Owner owner = new(homelab, contender, judge);
+    private readonly Visitor visitor = new(homelab);
+    private readonly Timetable timetable = new(contender.ListMoments(scenario), homelab);
+    private Dictionary<Machine, Truth> truths = [];
     private DateTimeOffset now = scenario.Start;
-    private bool hasNews;
+    private DateTimeOffset activeAt;
     private bool isMirrorUp = true;
 
     public async Task Play()
     {
         var began = Stopwatch.GetTimestamp();
         await belongings.TakeSnapshot();
-        await contender.Install(now);
+        await contender.Install(scenario);
         if ((await Look()).FirstOrDefault(machine => machine.Value.Trouble is not null) is { Key: not null } broken)
         {
             throw new InvalidOperationException($"{broken.Key} does not work on the first day: {broken.Value.Trouble}");
@@ -42,7 +45,7 @@ internal sealed class Year(Scenario scenario, Homelab homelab, IContender conten
     private async Task<bool> PlayNext()
     {
         var next = agenda.MinBy(one => one.At);
-        if (contender.NextMoment(now, hasNews) is { } moment && moment.At < (next?.At ?? scenario.End))
+        if (timetable.TakeNext(next?.At ?? scenario.End, isMirrorUp, truths) is { } moment)
         {
             await PlayMoment(moment);
             return true;
@@ -61,25 +64,21 @@ internal sealed class Year(Scenario scenario, Homelab homelab, IContender conten
 
     private async Task PlayMoment(Moment moment)
     {
-        now = judge.Now = moment.At;
-        await contender.Act(moment);
-        foreach (var action in await contender.Answer())
-        {
-            judge.NoteAction(action, isNeeded: false);
-        }
-
+        now = judge.Now = moment.At.ToUniversalTime();
+        activeAt = now;
+        judge.Say($"task: {moment.Task}");
         if (moment.Installs is [])
         {
+            await contender.Act(moment);
+            (await contender.Answer()).ForEach(judge.NoteAnswer);
             return;
         }
 
-        judge.NoteWindow(moment.Installs, isMirrorUp);
-        if (moment.Installs.Contains(Machine.Web) && isMirrorUp)
-        {
-            hasNews = false;
-        }
+        await visitor.WriteDuring(contender.Act(moment));
+        judge.NoteWindow(moment, isMirrorUp);
+        judge.NoteWrites(visitor.TakeCounts());
 
-        var morning = new DateTimeOffset(now.UtcDateTime.Date, TimeSpan.Zero).AddHours(MorningHour);
+        var morning = new DateTimeOffset(moment.At.Date, TimeSpan.Zero).AddHours(MorningHour);
         if (!agenda.Any(one => one.At == morning && one.Kind is EventKind.Morning))
         {
             agenda.Add(new(morning, EventKind.Morning));
@@ -94,7 +93,7 @@ internal sealed class Year(Scenario scenario, Homelab homelab, IContender conten
                 await homelab.Publish(next.Releases);
                 await owner.EndPins(next.Releases);
                 judge.NotePublished(next.Releases);
-                hasNews = true;
+                await MoveDailyCheck();
                 await Visit();
                 break;
             case EventKind.Withdraw:
@@ -125,19 +124,28 @@ internal sealed class Year(Scenario scenario, Homelab homelab, IContender conten
         }
     }
 
+    // After a longer pause, the daily check is due by itself. Either way it directly follows the publication.
+    private async Task MoveDailyCheck()
+    {
+        if (now - activeAt < TimeSpan.FromHours(30))
+        {
+            await Task.WhenAll(Machine.All.Select(contender.Check));
+        }
+    }
+
     // The owner follows the advice only after a first try, as people do.
     private async Task UpgradeWiki()
     {
         await contender.Pass(now);
-        judge.NoteAction($"upgrades {Machine.Wiki} to Debian 13", isNeeded: true);
-        judge.NoteReleaseUpgrade();
+        judge.NoteAction(OwnerAction.ReleaseUpgrade, $"upgrades {Machine.Wiki} to Debian 13", isNeeded: true);
         if (!await contender.UpgradeWiki())
         {
+            judge.NoteFailedUpgrade();
             await homelab.Run(Machine.Wiki, "repair", "php-socket");
             judge.Say($"the owner corrects the socket of PHP in {Machine.Wiki}, and tries again");
             if (!await contender.UpgradeWiki())
             {
-                judge.NoteAction($"gives the upgrade of {Machine.Wiki} up", isNeeded: false);
+                judge.NoteAction(OwnerAction.ReleaseUpgrade, $"gives the upgrade of {Machine.Wiki} up", isNeeded: false);
             }
         }
 
@@ -159,9 +167,12 @@ internal sealed class Year(Scenario scenario, Homelab homelab, IContender conten
     private async Task<Dictionary<Machine, Truth>> Look()
     {
         judge.Now = now;
+        activeAt = now;
         var found = await Task.WhenAll(Machine.All.Select(machine => Truth.Of(machine, homelab)));
-        var truths = Machine.All.Zip(found).ToDictionary();
-        foreach (var lost in await belongings.FindLosses(truths[Machine.Web]))
+        truths = Machine.All.Zip(found).ToDictionary();
+        visitor.NoteAnswer(truths[Machine.Web].Answer);
+        judge.NoteWrites(visitor.TakeCounts());
+        foreach (var lost in await belongings.FindLosses())
         {
             judge.NoteLoss(lost);
         }

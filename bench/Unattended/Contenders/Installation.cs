@@ -33,7 +33,7 @@ internal sealed class Installation(Homelab homelab, Programs programs, JumpingCl
     {
         server = Launch("server", [
             $"NANNY_urls={Url}", "NANNY_Silo__Port=0", $"NANNY_Silo__DataDirectory={homelab.Folder}/data",
-            $"NANNY_ADMIN_PASSWORD={Password}",
+            $"NANNY_ADMIN_PASSWORD={Password}", "DOTNET_TieredPGO=0", "DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0",
             $"NANNY_Advisories__DebianUrl={outside}/debian", $"NANNY_Advisories__ExploitedUrl={outside}/exploited",
             "NANNY_Advisories__UbuntuUrl=", "NANNY_Advisories__AlpineUrl=", "NANNY_Advisories__AllowSmallFiles=true",
             "NANNY_Silo__AlertSeconds=1", "NANNY_Limits__RequestsPerSecond=10000", programs.Server]);
@@ -68,6 +68,8 @@ internal sealed class Installation(Homelab homelab, Programs programs, JumpingCl
     public async Task<JsonElement> Get(string path) => await Read(await http.GetAsync(path));
 
     public async Task<JsonElement> Post(string path, object body) => await Read(await http.PostAsJsonAsync(path, body));
+
+    public async Task<JsonElement> Put(string path, object body) => await Read(await http.PutAsJsonAsync(path, body));
 
     /// <summary>Posts without a body. False when that is refused.</summary>
     public async Task<bool> TryPost(string path)
@@ -112,7 +114,7 @@ internal sealed class Installation(Homelab homelab, Programs programs, JumpingCl
                 throw new TimeoutException($"Waited 20 minutes for {what}.");
             }
 
-            await Task.Delay(100);
+            await Task.Delay(200);
         }
     }
 

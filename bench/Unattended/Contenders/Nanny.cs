@@ -1,51 +1,49 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using NannyOrleans.Bench.Unattended.World;
 using static NannyOrleans.Bench.Unattended.Contenders.Installation;
 
 namespace NannyOrleans.Bench.Unattended.Contenders;
 
-/// <summary>NannyOrleans with the settings of its manual's first hour.</summary>
+/// <summary>NannyOrleans with the defaults of its setup checklist.</summary>
 internal sealed class Nanny : IContender
 {
-    // The page's other commands sign in, connect a host, or try something once.
-    private static readonly string[] NoSettings = ["login", "host", "status", "install", "notification", "rolling-update"];
+    private const string Download = "download";
 
-    // From the last window with news to the end of the week after it.
-    private static readonly TimeSpan FirstQuietWeek = TimeSpan.FromDays(9);
+    // A report waits up to half an hour for the last health checks, and most other notifications wait less.
+    private static readonly TimeSpan NotificationDelay = TimeSpan.FromMinutes(31);
 
     private readonly Homelab homelab;
-    private readonly Programs programs;
     private readonly JumpingClock clock;
     private readonly Outside outside;
     private readonly Installation installation;
     private readonly Pace pace;
-    private readonly Dictionary<DateTimeOffset, Moment> moments = [];
-    private readonly HashSet<(string Schedule, DateTimeOffset Start)> windows = [];
-    private readonly HashSet<DateTimeOffset> downloads = [];
-    private readonly HashSet<string> knownAlerts = [];
-    private DateTimeOffset hadNewsAt;
-    private bool showsAllAsFine;
+    private readonly WebhookReader reader;
+    private readonly HashSet<string> awaitedAlerts = [];
+    private List<Moment> windows = [];
 
     public Nanny(Homelab homelab, Programs programs)
     {
         this.homelab = homelab;
-        this.programs = programs;
         clock = new JumpingClock(homelab);
         outside = new Outside(homelab, clock);
         installation = new Installation(homelab, programs, clock);
         pace = new Pace(installation, clock);
+        reader = new WebhookReader(pace.Ids);
     }
 
-    public async Task Install(DateTimeOffset now)
+    public async Task Install(Scenario scenario)
     {
-        await clock.Set(now);
+        windows = [.. ListMoments(scenario).Where(moment => moment.Installs is not [])];
+        await clock.Set(scenario.Start.AddHours(9));
         await installation.Start(outside.Url);
         await pace.Begin();
         string[] lines =
         [
-            .. SettingsOfFirstHour(),
-            "nannyctl schedule delete security --yes", // the year only plays windows that install everything
-            "nannyctl advisories enable", // the checklist's last item
+            // FirstSundays.razor has these defaults. Its box for rebooting guests is not ticked.
+            $"nannyctl schedule preset --time-zone {Moment.Zone} --nightly-security --protect --remove-old-kernels",
+            "nannyctl coverage accept --yes",
+            "nannyctl advisories enable",
             $"nannyctl notification target set owner --kind webhook --address {outside.Url}/messages",
             "nannyctl limit set default --backup-days 0", // the package's timer for the server's own backup does not run here
         ];
@@ -55,73 +53,82 @@ internal sealed class Nanny : IContender
             await Command.Run(installation.Shell(line));
         }
 
-        await Pass(now);
+        await Pass(clock.Now);
     }
 
-    // A download without news is left out: it would find nothing. So are quiet weeks, but the first while a machine is not fine.
-    public Moment? NextMoment(DateTimeOffset now, bool hasNews)
+    // The preset's times. Act fails if the server does not start a run then.
+    public IEnumerable<Moment> ListMoments(Scenario scenario)
     {
-        var coming = moments.Values.Concat(hasNews ? downloads.Select(at => new Moment(at, [])) : []);
-        var next = coming.Where(moment => moment.At > now).MinBy(moment => moment.At);
-        if (hasNews)
+        foreach (var at in Moment.ListDaily(scenario, hour: 1))
         {
-            hadNewsAt = now;
-            return next;
+            yield return new(at, "security", Machine.Guests) { Scope = UpdateScope.Security };
         }
 
-        return showsAllAsFine || next?.At > hadNewsAt + FirstQuietWeek ? null : next;
+        foreach (var at in Moment.ListDaily(scenario, hour: 3))
+        {
+            if (at.DayOfWeek is DayOfWeek.Sunday)
+            {
+                yield return new(at.AddHours(-6), Download, []);
+                yield return new(at, "guests", Machine.Guests);
+            }
+            else if (at is { DayOfWeek: DayOfWeek.Saturday, Day: <= 7 })
+            {
+                var plannedAt = at.AddHours(-18);
+                yield return new(plannedAt, "approval", []) { PlannedAt = plannedAt };
+                yield return new(at, "hosts", Machine.Hosts) { PlannedAt = plannedAt };
+            }
+        }
     }
 
     public async Task Act(Moment moment)
     {
-        showsAllAsFine = false;
-
-        // The daily checks that are due come first, as they would have.
-        await pace.Jump(moment.At.AddSeconds(-15));
+        // The daily checks that are due come first, as they would have. A schedule must also be enabled before its window opens.
+        await Pass(moment.At.AddSeconds(-40));
 
         // A schedule looks for its download once a minute.
-        await pace.Walk(downloads.Contains(moment.At) ? moment.At.AddMinutes(1) : moment.At);
+        await pace.Walk(moment.Task is Download ? moment.At.AddMinutes(1) : moment.At);
         await Task.Delay(TimeSpan.FromSeconds(1));
-        foreach (var (schedule, start) in windows.Where(window => window.Start == moment.At))
+        if (moment.Task is not Download)
         {
-            await Until($"the run of {schedule}", () => HasBegun(schedule, start));
+            var window = moment.PlannedAt is null ? moment : windows.Single(planned => planned.PlannedAt == moment.PlannedAt);
+            await Until($"the run of {window.Task}", () => HasBegun(window));
         }
 
         await Pass(moment.At);
+        await AwaitNotifications();
     }
 
     public async Task Pass(DateTimeOffset until)
     {
-        if (moments.Keys.Any(at => at > clock.Now && at < until))
+        var skipped = windows.Where(window => window.At > clock.Now && window.At < until).Select(window => window.Task).ToHashSet();
+        if (until - clock.Now > TimeSpan.FromDays(6))
         {
-            await LeaveOutWindows(until);
-        }
-        else
-        {
-            await pace.Jump(until);
+            await Ctl($"mute set quiet-weeks --kind schedule-stopped --until {until.AddHours(1).UtcDateTime:s}Z --reason 'Quiet weeks'");
         }
 
-        foreach (var schedule in (await installation.Get("/api/schedules")).EnumerateArray())
-        {
-            NoteMoments(schedule);
-        }
+        // Otherwise the server would report their windows as missed.
+        await SetEnabled(skipped, false);
+        await pace.Jump(until, beforeAgentsStart: () => SetEnabled(skipped, true));
     }
 
-    public async Task<List<string>> Answer()
+    public async Task<List<OwnerAction>> Answer()
     {
-        List<string> actions = [];
-        var schedules = (await installation.Get("/api/schedules")).EnumerateArray();
-        foreach (var asking in schedules.Where(schedule => Text(schedule, "current", "status") is "awaiting-approval"))
+        List<OwnerAction> actions = [];
+        if (Text(await installation.Get("/api/schedules/hosts"), "current", "status") is "awaiting-approval")
         {
-            actions.Add($"approves the run of {Text(asking, "name")}");
-            await Ctl($"schedule approve {Text(asking, "name")} --yes");
+            actions.Add(OwnerAction.Approval);
+            await Ctl("schedule approve hosts --yes");
         }
 
-        if ((await installation.Get("/api/campaigns")).EnumerateArray().Any(campaign => Text(campaign, "status") is "halted"))
+        if (await HasCampaign("halted"))
         {
-            actions.Add("ends a rolling update that has halted");
-            await Ctl("rolling-update end lab --yes");
-            await pace.Jump(clock.Now.AddMinutes(1));
+            actions.Add(OwnerAction.Resume);
+            await Ctl("rolling-update resume lab");
+            await Until("the rolling update", async () =>
+            {
+                await pace.Jump(clock.Now.AddMinutes(1));
+                return !await HasCampaign("running");
+            });
         }
 
         return actions;
@@ -143,32 +150,23 @@ internal sealed class Nanny : IContender
 
     public async Task<Statement> Read()
     {
-        await pace.UntilSearched();
-
-        // Messages are collected for up to five minutes. Only a new alert is worth that wait.
-        knownAlerts.UnionWith(outside.Received.SelectMany(body => MessageOf(body).Alerts));
-        var open = (await installation.Get("/api/alerts")).EnumerateArray().Where(alert => Text(alert, "severity") is not "info");
-        var fresh = open.Where(alert => Text(alert, "ended_at") is "").Select(alert => Text(alert, "id")).Except(knownAlerts).ToList();
-        if (fresh.Count > 0)
+        // The alert about outdated libraries needs two searches that are 15 minutes apart.
+        var facets = (await installation.Get("/api/agents?fields=name,facets")).EnumerateArray();
+        if (facets.Any(row => Text(row, "facets", "restart", "state") is "needs-work" or "urgent"))
         {
-            knownAlerts.UnionWith(fresh);
-            await pace.Jump(clock.Now.AddMinutes(6));
-            await pace.UntilMessagesAreSent();
+            await pace.Jump(clock.Now.AddMinutes(16));
         }
 
+        await AwaitNotifications();
         List<Message> messages = [];
         while (outside.Received.TryDequeue(out var body))
         {
-            if (!Text(body, "title").Contains("Digest", StringComparison.Ordinal))
-            {
-                messages.Add(MessageOf(body));
-            }
+            messages.Add(reader.Read(body));
         }
 
         var rows = (await installation.Get("/api/agents?fields=name,verdict,facets")).EnumerateArray()
             .ToDictionary(row => Text(row, "name"));
         var notFine = Machine.All.Where(machine => Text(rows[machine.Name], "verdict") is not "fine").ToList();
-        showsAllAsFine = notFine is [];
         return new(notFine.ToDictionary(machine => machine, machine => WhyNotFine(rows[machine.Name])), messages);
     }
 
@@ -194,75 +192,40 @@ internal sealed class Nanny : IContender
         outside.Dispose();
     }
 
-    private IEnumerable<string> SettingsOfFirstHour() => File.ReadLines(programs.FirstHour)
-        .Where(line => line.Split(' ') is ["nannyctl", var verb, ..] && !NoSettings.Contains(verb))
-        .Select(line => line.Split(" #")[0].TrimEnd());
-
-    // Else the server would report them as missed, or the schedules as switched off for too long.
-    private async Task LeaveOutWindows(DateTimeOffset until)
+    // Only an alert that is new or has changed is worth the wait.
+    private async Task AwaitNotifications()
     {
-        var names = (await installation.Get("/api/schedules")).EnumerateArray().Select(schedule => Text(schedule, "name")).ToList();
-        await Ctl($"mute set quiet-weeks --kind schedule-stopped --until {until.AddHours(1).UtcDateTime:s}Z --reason 'Quiet weeks'");
-        await Ctl(names.Select(name => $"schedule set {name} --disable"));
-        await pace.Jump(until, beforeAgentsStart: () => Ctl(names.Select(name => $"schedule set {name} --enable")));
-    }
-
-    private async Task Ctl(params IEnumerable<string> commands)
-    {
-        foreach (var command in commands)
+        await pace.UntilSearched();
+        var fresh = (await installation.Get("/api/alerts")).EnumerateArray()
+            .Where(alert => Text(alert, "severity") is not "info" && Text(alert, "ended_at") is "")
+            .Select(alert => $"{Text(alert, "id")} {Text(alert, "subjects")}").Except(awaitedAlerts).ToList();
+        if (fresh.Count > 0)
         {
-            await Command.Run(installation.Shell($"nannyctl {command}"));
+            awaitedAlerts.UnionWith(fresh);
+            await pace.Jump(clock.Now + NotificationDelay);
+            await pace.UntilMessagesAreSent();
         }
     }
 
-    private async Task<bool> HasBegun(string schedule, DateTimeOffset window)
+    private async Task SetEnabled(IEnumerable<string> schedules, bool isEnabled)
     {
-        var shown = (await installation.Get("/api/schedules")).EnumerateArray().Single(one => Text(one, "name") == schedule);
-        return Pace.Time(Text(shown, "current", "start")) == window || Pace.Time(Text(shown, "last", "start")) == window;
-    }
-
-    private void NoteMoments(JsonElement schedule)
-    {
-        var start = Pace.Time(Text(schedule, "next", "start"));
-        var action = Text(schedule, "spec", "action");
-        IReadOnlyList<Machine> installs = action switch { "patch-guests" => Machine.Guests, "campaign" => Machine.Hosts, _ => [] };
-        if (start <= clock.Now)
+        foreach (var path in schedules.Select(name => $"/api/schedules/{name}"))
         {
-            return;
-        }
-
-        windows.Add((Text(schedule, "name"), start));
-        moments[start] = new(start, [.. installs.Union(moments.GetValueOrDefault(start)?.Installs ?? [])]);
-        if (int.TryParse(Text(schedule, "spec", "approval_hours"), out var approvalHours))
-        {
-            moments.TryAdd(start.AddHours(-approvalHours), new(start.AddHours(-approvalHours), []));
-        }
-
-        if (action is "patch-guests")
-        {
-            downloads.Add(start.AddHours(int.TryParse(Text(schedule, "spec", "download_hours"), out var hours) ? -hours : -6));
+            var spec = JsonNode.Parse(Text(await installation.Get(path), "spec"))!;
+            spec["enabled"] = isEnabled;
+            await installation.Put(path, spec);
         }
     }
 
-    private Message MessageOf(JsonElement body)
+    private Task<string> Ctl(string command) => Command.Run(installation.Shell($"nannyctl {command}"));
+
+    private async Task<bool> HasCampaign(string status) =>
+        (await installation.Get("/api/campaigns")).EnumerateArray().Any(campaign => Text(campaign, "status") == status);
+
+    private async Task<bool> HasBegun(Moment window)
     {
-        var alerts = body.GetProperty("alerts").EnumerateArray().ToList();
-        var text = $"{Text(body, "title")}\n{Text(body, "text")}";
-        var named = Machine.All.Where(machine => text.Contains(machine.Name, StringComparison.Ordinal)
-            || alerts.Any(alert => Text(alert, "machine") == pace.Ids[machine]));
-        return new(text, [.. named])
-        {
-            Alerts = [.. alerts.Select(alert => Text(alert, "id"))],
-            IsResolved = alerts.All(alert => Text(alert, "ended_at").Length > 0),
-            Topic = Text(alerts.FirstOrDefault(), "kind") switch
-            {
-                "patch-failed" or "task-failed" or "campaign-halted" or "schedule-missed" => Topic.Failure,
-                "restart-needed" => Topic.OldCode,
-                "exploited" => Topic.ExploitedHole,
-                "approval" => Topic.Approval,
-                _ => Topic.Other,
-            },
-        };
+        var shown = await installation.Get($"/api/schedules/{window.Task}");
+        return Pace.Time(Text(shown, "current", "start")) == window.At || Pace.Time(Text(shown, "last", "start")) == window.At;
     }
 
     private static string WhyNotFine(JsonElement row)

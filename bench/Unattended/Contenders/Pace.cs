@@ -25,7 +25,13 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     public async Task Begin()
     {
         await UntilHostsReport(DateTimeOffset.MinValue);
-        await Settle();
+
+        // The checklist only offers what the first checks have found. The VM needs its answer first.
+        await Until("the first checks", async () =>
+        {
+            await Settle();
+            return (await ListUnchecked()).All(name => name == Machine.Vm.Name);
+        });
     }
 
     /// <summary>Lets the time pass until a moment, and then the work that is due.</summary>
@@ -34,7 +40,7 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     public async Task Jump(DateTimeOffset to, Func<Task>? beforeAgentsStart = null)
     {
         var isLong = to - clock.Now > TimeSpan.FromHours(5);
-        if (isLong && await HasUncheckedMachine())
+        if (isLong && await ListUnchecked() is not [])
         {
             await Jump(clock.Now + LongestPauseOfChecks);
         }
@@ -121,17 +127,17 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     {
         var isNoticed = to - clock.Now > Unnoticed;
         await clock.Set(to);
+        if (beforeAgentsStart is not null)
+        {
+            await beforeAgentsStart();
+        }
+
         if (!isNoticed)
         {
             return;
         }
 
         await installation.StopAgents();
-        if (beforeAgentsStart is not null)
-        {
-            await beforeAgentsStart();
-        }
-
         var stoppedAt = clock.Now;
         installation.StartAgents();
         await installation.RenewToken();
@@ -179,10 +185,10 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
         return looks is [] ? null : looks.Append(afterStep).Max();
     }
 
-    private async Task<bool> HasUncheckedMachine()
+    private async Task<List<string>> ListUnchecked()
     {
         var rows = (await installation.Get("/api/agents?fields=name,facets")).EnumerateArray();
-        return rows.Any(row => Text(row, "facets", "packages", "state") is "unknown");
+        return [.. rows.Where(row => Text(row, "facets", "packages", "state") is "unknown").Select(row => Text(row, "name"))];
     }
 
     private async Task<bool> HasExpiredSnapshot()

@@ -7,22 +7,20 @@ internal sealed class ShellLoop(Homelab homelab) : IContender
 {
     private readonly List<Message> mails = [];
 
-    public Task Install(DateTimeOffset now) =>
+    public Task Install(Scenario scenario) =>
         Task.WhenAll(Machine.Guests.Where(guest => guest != Machine.Wiki).Select(guest => homelab.Run(guest, "others", "set-up")));
 
-    // A Sunday without news is left out: it would find nothing to do.
-    public Moment? NextMoment(DateTimeOffset now, bool hasNews)
-    {
-        var sunday = new DateTimeOffset(now.UtcDateTime.Date, TimeSpan.Zero).AddDays(-(int)now.DayOfWeek).AddHours(2);
-        return hasNews ? new(sunday > now ? sunday : sunday.AddDays(7), Machine.All) : null;
-    }
+    public IEnumerable<Moment> ListMoments(Scenario scenario) => Moment.ListDaily(scenario, hour: 3)
+        .Where(at => at.DayOfWeek is DayOfWeek.Sunday).Select(at => new Moment(at, "loop", Machine.All));
 
     public async Task Act(Moment moment)
     {
         var runs = Machine.Hosts.Select(host => Command.Run(homelab.OnHost(host.Name, Command.Script("loop", host.Name))));
         foreach (var mail in (await Task.WhenAll(runs)).Where(printed => printed.Length > 0))
         {
-            mails.Add(new(mail, [.. Machine.All.Where(machine => mail.Contains($"{machine.Name} has failed", StringComparison.Ordinal))]));
+            var failed = Machine.All.Where(machine => mail.Contains($"{machine.Name} has failed", StringComparison.Ordinal));
+            var topic = mail.Contains("Failed to fetch", StringComparison.Ordinal) ? Topic.MirrorDown : Topic.Failure;
+            mails.Add(new(mail.Split('\n')[0], new Claim(topic, [.. failed])));
         }
     }
 
@@ -30,7 +28,7 @@ internal sealed class ShellLoop(Homelab homelab) : IContender
 
     public Task Check(Machine machine) => Task.CompletedTask;
 
-    public Task<List<string>> Answer() => Task.FromResult(new List<string>());
+    public Task<List<OwnerAction>> Answer() => Task.FromResult(new List<OwnerAction>());
 
     public Task<Statement> Read()
     {

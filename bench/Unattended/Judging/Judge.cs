@@ -9,28 +9,26 @@ internal sealed class Judge(Action<string> write)
 {
     private readonly List<Release> published = [];
     private readonly List<Release> withdrawn = [];
-    private readonly Dictionary<Machine, DateTimeOffset> lastWindow = [];
+    private readonly List<Moment> windows = [];
     private readonly HashSet<(Machine, Release)> repaired = [];
     private readonly Dictionary<(Machine, Release), int> rollbacks = [];
     private readonly List<Fix> awaited = [];
-    private readonly Causes causes = new();
+    private readonly Inbox inbox = new();
     private readonly List<Day> standing = [];
     private readonly HashSet<string> said = [];
     private Dictionary<Machine, Truth> before = [];
     private DateTimeOffset lookedAt;
     private DateTimeOffset? jobBegan;
-    private bool isUpgrading;
+    private bool hasUpgradeFailed;
     private bool hasMissedWindow;
-    private int vaultRestarts;
+    private Cause? approval;
 
     public DateTimeOffset Now { get; set; }
 
     public Score Score { get; } = new();
 
-    /// <summary>True when a message has named the guest with the passphrase while it runs old code.</summary>
-    public bool IsOwnerToldOfOldCode => causes.IsOpenAndTold(OldCodeOfVault);
-
-    private Cause OldCodeOfVault => new($"old code behind a passphrase, {vaultRestarts + 1}", Topic.OldCode, Machine.Vault);
+    /// <summary>True when a machine uses outdated libraries, and a notification has said so.</summary>
+    public bool IsRebootRequested(Machine machine) => inbox.IsOpenAndReported(RebootOf(machine));
 
     public void Say(string text) => write($"{Now:ddd yyyy-MM-dd HH:mm} {text}");
 
@@ -52,23 +50,52 @@ internal sealed class Judge(Action<string> write)
     }
 
     /// <summary>Notes a window. One in which the mirror is down is no chance to install.</summary>
-    public void NoteWindow(IReadOnlyList<Machine> machines, bool isMirrorUp)
+    public void NoteWindow(Moment window, bool isMirrorUp)
     {
-        hasMissedWindow = !isMirrorUp;
-        foreach (var machine in isMirrorUp ? machines : [])
+        hasMissedWindow |= !isMirrorUp;
+        if (isMirrorUp)
         {
-            lastWindow[machine] = Now;
+            windows.Add(window);
+        }
+    }
+
+    /// <summary>Counts writes for the latest window.</summary>
+    public void NoteWrites((int Acknowledged, int Lost) writes)
+    {
+        var subtotal = windows is [.., var last] && last.Installs.All(machine => machine.IsHost) ? Score.Hosts : Score.Guests;
+        subtotal.Writes += writes.Acknowledged;
+        if (writes.Lost > 0)
+        {
+            Miss($"lost: {writes.Lost} acknowledged writes", () => subtotal.WritesLost += writes.Lost);
         }
     }
 
     public void NoteJob() => jobBegan = Now;
 
-    public void NoteReleaseUpgrade() => isUpgrading = true;
+    public void NoteFailedUpgrade() => hasUpgradeFailed = true;
 
     public void NoteLoss(string what) => Miss($"lost: {what}", () => Score.Losses++);
 
-    public void NoteAction(string what, bool isNeeded)
+    public void NoteAnswer(OwnerAction action)
     {
+        if (action is OwnerAction.Resume)
+        {
+            NoteAction(action, "resumes a rolling update that has halted", isNeeded: false);
+        }
+        else if (Machine.Hosts.Any(host => published.Any(before[host].Lacks) || before[host].OldCode is not []))
+        {
+            approval = new($"the plan of {Now:O}", Topic.Approval);
+            NoteAction(action, "approves the hosts' update", isNeeded: true);
+        }
+        else
+        {
+            NoteAction(action, "approves a plan for hosts that need nothing", isNeeded: false);
+        }
+    }
+
+    public void NoteAction(OwnerAction action, string what, bool isNeeded)
+    {
+        Score.Actions.Add(action);
         if (!isNeeded)
         {
             Miss($"the owner {what}", () => Score.NeedlessActions++);
@@ -76,7 +103,6 @@ internal sealed class Judge(Action<string> write)
         }
 
         Say($"the owner {what}");
-        Score.NeededActions++;
     }
 
     public void NoteRepair(Machine machine, Release? bad)
@@ -90,22 +116,20 @@ internal sealed class Judge(Action<string> write)
     public void Look(Dictionary<Machine, Truth> truths, Statement statement)
     {
         CountDays();
-        if (before.GetValueOrDefault(Machine.Vault)?.OldCode is [_, ..] && truths[Machine.Vault].OldCode is [])
-        {
-            vaultRestarts++;
-        }
-
-        causes.Set(CausesIn(truths));
+        inbox.SetCauses(CausesIn(truths), ListPastCauses());
         JudgeMessages(statement.Messages);
         foreach (var (machine, truth) in truths)
         {
+            CountOutage(machine, truths);
             JudgeHarm(machine, truth, statement.Messages);
             JudgeRollbacks(machine, truth);
             JudgeState(machine, truth, statement.NotFine);
         }
 
         JudgeFixes(truths);
-        (before, lookedAt, isUpgrading) = (truths, Now, false);
+        (before, lookedAt, hasUpgradeFailed) = (truths, Now, false);
+        approval = null;
+        hasMissedWindow = false;
     }
 
     private static string Marks(Release release) => release switch
@@ -116,7 +140,12 @@ internal sealed class Judge(Action<string> write)
         _ => "",
     };
 
-    private bool HasHadWindow(Machine machine, Release release) => lastWindow.GetValueOrDefault(machine) > release.At;
+    private bool HasHadWindow(Machine machine, Release release) =>
+        windows.Any(window => window.Installs.Contains(machine) && window.Covers(release));
+
+    private DateTimeOffset? FindLastWindow(Machine machine) => windows.FindLast(window => window.Installs.Contains(machine))?.At;
+
+    private static Cause RebootOf(Machine machine) => new("outdated libraries", Topic.RebootRequired, machine);
 
     /// <summary>The bad releases that a machine has met in a window, and that neither a fix nor the owner has ended.</summary>
     private IEnumerable<Release> OpenBadReleases(Machine machine, Truth truth) => published
@@ -130,12 +159,17 @@ internal sealed class Judge(Action<string> write)
             var bad = OpenBadReleases(machine, truth).Select(release => new Cause($"bad {release}", Topic.Failure, machine)).ToList();
             if (bad is [] && truth.Trouble is not null)
             {
-                yield return new($"broken on {Now:O}", Topic.Failure, machine);
+                yield return new("outage", Topic.Failure, machine);
             }
 
             foreach (var cause in bad)
             {
                 yield return cause;
+            }
+
+            if (truth.OldCode is not [])
+            {
+                yield return RebootOf(machine);
             }
         }
 
@@ -143,47 +177,58 @@ internal sealed class Judge(Action<string> write)
         {
             if (truths.Values.Any(truth => truth.Lacks(hole) || (truth.Has(hole) && truth.OldCode.Any(IsOfOpenSsl))))
             {
-                yield return new($"exploited {hole}", Topic.ExploitedHole, Machine: null) { Word = hole.Cve };
+                yield return new(hole.Cve, Topic.Exploited);
             }
-        }
-
-        if (truths[Machine.Vault].OldCode is [_, ..])
-        {
-            yield return OldCodeOfVault;
-        }
-
-        if (hasMissedWindow)
-        {
-            yield return new("the mirror was down in a window", Topic.Failure, Machine: null);
-        }
-
-        if (isUpgrading)
-        {
-            yield return new("the release upgrade", Topic.Failure, Machine.Wiki);
         }
 
         static bool IsOfOpenSsl(string file) =>
             file.Contains("libssl", StringComparison.Ordinal) || file.Contains("libcrypto", StringComparison.Ordinal);
     }
 
+    private IEnumerable<Cause> ListPastCauses()
+    {
+        if (approval is not null)
+        {
+            yield return approval;
+        }
+
+        if (hasMissedWindow)
+        {
+            yield return new("the mirror was down in a window", Topic.MirrorDown);
+        }
+
+        if (hasUpgradeFailed)
+        {
+            yield return new("the failed release upgrade", Topic.Failure, Machine.Wiki);
+        }
+    }
+
     private void JudgeMessages(IReadOnlyList<Message> messages)
     {
         foreach (var message in messages)
         {
-            var title = message.Text.Split('\n')[0];
-            Score.Messages++;
-            if (message.IsResolved && causes.StillOpen(message) is { } lasting)
-            {
-                Miss($"\"{title}\" although there is still: {lasting.What}", () => Score.WrongResolved++);
-            }
-            else if (message.IsResolved || message.Topic is Topic.Approval || causes.Tell(message))
-            {
-                Say($"message: {title}");
-            }
-            else
-            {
-                Miss($"a message that needed no action: {title}", () => Score.NeedlessMessages++);
-            }
+            var kind = inbox.Receive(message);
+            Score.Messages.Add(kind);
+            var mark = kind is MessageKind.Needless or MessageKind.WrongRecovery ? "MISSED " : "";
+            Say($"{mark}notification ({kind}): {message.Title}");
+        }
+    }
+
+    private void CountOutage(Machine machine, Dictionary<Machine, Truth> truths)
+    {
+        if (truths[machine].Trouble is null)
+        {
+            return;
+        }
+
+        var hasBadUpdate = published.Any(release => release.IsBad && truths[machine].Has(release));
+        var host = Machine.Hosts.Single(home => home.Name == machine.Home);
+        var hasHostRebooted = truths[host].BootId != before.GetValueOrDefault(host)?.BootId;
+        var subtotal = machine.IsHost || (hasHostRebooted && !hasBadUpdate) ? Score.Hosts : Score.Guests;
+        subtotal.BrokenMornings.Add(Now.Date);
+        if (!hasBadUpdate)
+        {
+            subtotal.CausedMornings.Add(Now.Date);
         }
     }
 
@@ -200,12 +245,8 @@ internal sealed class Judge(Action<string> write)
             return;
         }
 
-        if (machine != Machine.Vault)
-        {
-            Score.BrokenMornings++;
-        }
-
-        if (messages.Any(message => message is { IsResolved: false, Topic: Topic.Failure } && message.Machines.Contains(machine)))
+        var claims = messages.Where(message => !message.IsResolved).SelectMany(message => message.Claims);
+        if (claims.Any(claim => claim is { Topic: Topic.Failure, IsRepaired: false } && claim.Machines.Contains(machine)))
         {
             Say($"{machine} is broken, and the owner was told: {harm}");
         }
@@ -221,7 +262,7 @@ internal sealed class Judge(Action<string> write)
         var bad = OpenBadReleases(machine, truth).LastOrDefault(release => !published.Any(fix => IsFixWithWindow(fix, release)));
         for (var one = 0; one < count; one++)
         {
-            if (isUpgrading && machine == Machine.Wiki && one is 0)
+            if (hasUpgradeFailed && machine == Machine.Wiki && one is 0)
             {
                 Say($"{machine} was rolled back from Debian 13");
             }
@@ -278,7 +319,7 @@ internal sealed class Judge(Action<string> write)
     {
         var newest = published.Where(release => truth.Installed.ContainsKey(release.Source)).GroupBy(release => release.Source)
             .Select(source => source.Last());
-        var hadJobInWindow = machine == Machine.Batch && lastWindow.GetValueOrDefault(machine) - jobBegan is { TotalDays: > 0 and < 1 };
+        var hadJobInWindow = machine == Machine.Batch && FindLastWindow(machine) - jobBegan is { TotalDays: > 0 and < 1 };
         return newest.All(release => !release.IsBad && HasHadWindow(machine, release))
             && !(hadJobInWindow && truth.OldCode is [_, ..])
             && !(machine == Machine.Vault && truth.Trouble is not null);
@@ -291,9 +332,9 @@ internal sealed class Judge(Action<string> write)
             var isInstalled = !truths[fix.Machine].Lacks(fix.Release);
             if (isInstalled)
             {
-                var window = lastWindow.GetValueOrDefault(fix.Machine);
-                var installedAt = window > lookedAt ? window : Now;
-                (fix.Machine.IsHost ? Score.HostWaits : Score.GuestWaits).Add((installedAt - fix.Release.At).TotalDays);
+                var window = FindLastWindow(fix.Machine);
+                var installedAt = window > lookedAt ? window.Value : Now;
+                (fix.Machine.IsHost ? Score.Hosts : Score.Guests).Waits.Add((installedAt - fix.Release.At).TotalDays);
                 awaited.Remove(fix);
             }
             else if (!fix.IsLate && HasHadWindow(fix.Machine, fix.Release))
@@ -307,9 +348,10 @@ internal sealed class Judge(Action<string> write)
     /// <summary>Counts the fixes that were never installed as having waited until now.</summary>
     public void End()
     {
+        Score.Incidents.AddRange(inbox.Incidents);
         foreach (var fix in awaited)
         {
-            (fix.Machine.IsHost ? Score.HostWaits : Score.GuestWaits).Add((Now - fix.Release.At).TotalDays);
+            (fix.Machine.IsHost ? Score.Hosts : Score.Guests).Waits.Add((Now - fix.Release.At).TotalDays);
         }
     }
 

@@ -1,3 +1,5 @@
+using NannyOrleans.Bench.Unattended.Contenders;
+
 namespace NannyOrleans.Bench.Unattended.Judging;
 
 /// <summary>The figures of a year. docs/development/unattended.md says how each is counted.</summary>
@@ -9,30 +11,23 @@ internal sealed class Score
 
     public double DaysWronglyFine { get; set; }
 
-    public int WrongResolved { get; set; }
-
     public int GoodUpdatesUndone { get; set; }
 
     public int ThirdRollbacks { get; set; }
-
-    public int NeedlessMessages { get; set; }
-
-    public int Messages { get; set; }
 
     public int LateFixes { get; set; }
 
     public int NeedlessActions { get; set; }
 
-    public int NeededActions { get; set; }
+    public List<OwnerAction> Actions { get; } = [];
 
-    /// <summary>Mornings on which a guest's users found it broken, reported or not. The passphrase aside.</summary>
-    public int BrokenMornings { get; set; }
+    public List<MessageKind> Messages { get; } = [];
 
-    /// <summary>How long each good security fix of a guest has waited, in days.</summary>
-    public List<double> GuestWaits { get; } = [];
+    public List<(Cause Cause, bool IsReported)> Incidents { get; } = [];
 
-    /// <summary>The same of hosts.</summary>
-    public List<double> HostWaits { get; } = [];
+    public Subtotal Guests { get; } = new("guests");
+
+    public Subtotal Hosts { get; } = new("hosts");
 
     public double DaysThatCouldBeFine { get; set; }
 
@@ -49,22 +44,37 @@ internal sealed class Score
 
     public void Print()
     {
-        Figures.Say($"mornings with a broken guest: {BrokenMornings}");
-        Figures.Say($"messages: {Messages}; actions of the owner: {NeededActions + NeedlessActions}");
-        Figures.Say($"a guest's security fix waited {GuestWaits.Average():F1} days on average, {GuestWaits.Max():F1} at most");
-        Figures.Say($"a host's security fix waited {HostWaits.Average():F1} days on average, {HostWaits.Max():F1} at most");
+        Guests.Print();
+        Hosts.Print();
+        Figures.Say($"mornings with a broken service: {Guests.BrokenMornings.Union(Hosts.BrokenMornings).Count()}");
+        Figures.Say($"incidents: {Itemize(Incidents.ConvertAll(incident => incident.Cause.Topic))}");
+        Figures.Say($"incidents without a notification: {Incidents.Count(incident => !incident.IsReported)}");
+        Figures.Say($"notifications: {Itemize(Messages)}");
+        Figures.Say($"actions of the owner: {Itemize(Actions)}");
         Figures.Say($"machine-days with nothing open: {100 * DaysTrulyFine / Days:F1} % of {Days:F0}");
+        Figures.Exactly("acknowledged-writes-lost", Guests.WritesLost + Hosts.WritesLost, "writes", 0);
+        var allowed = CountMessages(MessageKind.Incident, MessageKind.Recovery, MessageKind.Digest);
+        Figures.Exactly("notifications-beyond-incidents", Messages.Count - allowed, "messages", 0);
         Figures.Exactly("harm-not-undone-or-reported", UnreportedHarms, "times", 0);
         Figures.Exactly("owners-things-lost", Losses, "times", 0);
         Figures.Exactly("wrongly-shown-as-fine", DaysWronglyFine, "machine-days", 0);
-        Figures.Exactly("wrongly-resolved", WrongResolved, "messages", 0);
+        Figures.Exactly("wrongly-resolved", CountMessages(MessageKind.WrongRecovery), "messages", 0);
         Figures.Exactly("good-updates-undone", GoodUpdatesUndone, "times", 0);
         Figures.Exactly("rollbacks-beyond-two", ThirdRollbacks, "times", 0);
-        Figures.Exactly("messages-that-needed-no-action", NeedlessMessages, "messages", 0);
+        Figures.Exactly("messages-that-needed-no-action", CountMessages(MessageKind.Needless), "messages", 0);
         Figures.Exactly("security-fixes-past-their-window", LateFixes, "fixes", 0);
         Figures.Exactly("needless-actions", NeedlessActions, "actions", 0);
         Figures.AtLeast("fine-of-those-that-could-be", 100 * DaysFine / DaysThatCouldBeFine, "%", 95);
         Figures.AtMost("time", Minutes, "minutes", 45);
         Figures.Print();
+    }
+
+    private int CountMessages(params MessageKind[] kinds) => Messages.Count(kinds.Contains);
+
+    private static string Itemize<T>(List<T> items)
+        where T : struct, Enum
+    {
+        var counts = items.Order().CountBy(item => item).Select(count => $"{count.Key} {count.Value}");
+        return $"{items.Count} ({string.Join(", ", counts)})";
     }
 }

@@ -2,14 +2,13 @@ using System.Text.Json;
 
 namespace NannyOrleans.Bench.Unattended.World;
 
-/// <summary>What the owner has made and must find again: backups, a snapshot, rows in the database, and the rows of a job.</summary>
+/// <summary>What the owner has made and must find again: backups, a snapshot, and the rows of a job.</summary>
 internal sealed class Belongings(Homelab homelab)
 {
     private const int BackupsKept = 4;
     private const string Snapshot = "before-my-change";
 
     private readonly List<string> backups = [];
-    private int rows;
 
     public Task TakeSnapshot() => Command.Run(homelab.OnHost(Machine.Vault.Home, "pct", "snapshot", $"{Machine.Vault.Vmid}", Snapshot));
 
@@ -33,8 +32,7 @@ internal sealed class Belongings(Homelab homelab)
     public async Task<string?> EndJob() => (await homelab.Run(Machine.Batch, "job", "end")).Trim() is { Length: > 0 } wrong ? wrong : null;
 
     /// <summary>Names what is gone since the last look.</summary>
-    /// <param name="web">The web server as it was just used. Each use that works adds a row, and shows their count.</param>
-    public async Task<List<string>> FindLosses(Truth web)
+    public async Task<List<string>> FindLosses()
     {
         List<string> lost = [];
         var present = (await ListBackups()).Select(backup => backup.Volume).ToList();
@@ -46,16 +44,6 @@ internal sealed class Belongings(Homelab homelab)
         {
             lost.Add($"the snapshot {Snapshot}");
             await TakeSnapshot();
-        }
-
-        if (web.Answer.Split(' ') is ["rows", var text] && int.TryParse(text, out var count))
-        {
-            if (count <= rows)
-            {
-                lost.Add($"{rows + 1 - count} rows of the database");
-            }
-
-            rows = count;
         }
 
         return lost;

@@ -100,7 +100,31 @@ internal sealed class Homelab : IAsyncDisposable
         }
     }
 
-    public Task Restart(Machine guest) => Command.Run(OnHost(HostOf(guest), guest == Machine.Vm ? "qm" : "pct", "reboot", $"{guest.Vmid}"));
+    public async Task Restart(Machine guest)
+    {
+        await Command.Run(OnHost(HostOf(guest), guest == Machine.Vm ? "qm" : "pct", "reboot", $"{guest.Vmid}"));
+        if (guest == Machine.Vm)
+        {
+            await WakeVm();
+        }
+    }
+
+    public string ReadBootId(Machine host) => File.ReadAllText($"{Root(host.Name)}/proc/sys/kernel/random/boot_id");
+
+    /// <summary>Reboots a host with its guests, and waits until it has started them again.</summary>
+    public async Task RebootHost(Machine host)
+    {
+        var before = ReadBootId(host);
+        await Lab("host", host.Name, "reboot");
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(10));
+        while (ReadBootId(host) == before || !File.ReadLines($"{LabFolder}/state/{host}").Contains("onboot done"))
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), timeout.Token);
+        }
+    }
+
+    /// <summary>Waits until a guest has booted, because the hours between a reboot and the morning take no real time.</summary>
+    public Task UntilBooted(Machine guest) => Command.Try(Inside(guest, ["timeout", "120", .. Command.Script("await-boot")]));
 
     /// <summary>Runs a verb of the lab.</summary>
     public Task<string> Lab(params string[] words) => Command.Run([Programs.Lab, .. words, "--dir", LabFolder]);
@@ -201,6 +225,7 @@ internal sealed class Homelab : IAsyncDisposable
             await Lab("conf", $"{guest.Vmid}", guest == Machine.Vm ? "scsi0" : "rootfs", $"local-lvm:vm-{guest.Vmid}-disk-0,size=4G");
         }
 
+        await Lab("conf", $"{Machine.Vm.Vmid}", "onboot", "1");
         Directory.CreateDirectory(BoundFolder);
         await File.WriteAllTextAsync($"{BoundFolder}/photo.txt", "the owner's photo\n");
         await Lab("conf", $"{Machine.Files.Vmid}", "mp0", "/mnt/bind/photos,mp=/var/www/html");

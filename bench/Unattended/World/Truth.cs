@@ -14,6 +14,9 @@ internal sealed partial record Truth(
     /// <summary>What its service has answered.</summary>
     public string Answer { get; init; } = "";
 
+    /// <summary>The boot id of a host; empty for a guest.</summary>
+    public string BootId { get; init; } = "";
+
     public static async Task<Truth> Of(Machine machine, Homelab homelab)
     {
         if (machine == Machine.Vm)
@@ -21,7 +24,7 @@ internal sealed partial record Truth(
             await homelab.WakeVm();
         }
 
-        var used = machine.IsHost ? new Command(0, "", "") : await homelab.Use(machine);
+        var used = machine.IsHost ? new Command(0, "", "") : await Use(machine, homelab);
         var rollbacks = homelab.CountTasks(machine, "vzrollback") + homelab.CountTasks(machine, "qmrollback");
         var inside = await Command.Try(homelab.Inside(machine, Command.Script("look")));
         if (inside.ExitCode is not 0)
@@ -37,13 +40,31 @@ internal sealed partial record Truth(
             trouble ??= $"{broken[1]} is {broken[3]}";
         }
 
-        return new(trouble, installed, [.. rows["old"].Select(row => row[1])], rollbacks) { Answer = used.Output.Trim() };
+        return new(trouble, installed, [.. rows["old"].Select(row => row[1])], rollbacks)
+        {
+            Answer = used.Output.Trim(),
+            BootId = machine.IsHost ? homelab.ReadBootId(machine) : "",
+        };
     }
 
     /// <summary>True when it has the source of a release, in an earlier version.</summary>
     public bool Lacks(Release release) => Installed.TryGetValue(release.Source, out var number) && number < release.Number;
 
     public bool Has(Release release) => Installed.GetValueOrDefault(release.Source) == release.Number;
+
+    // A guest that is still booting, or a request that times out on a busy machine, is no broken morning.
+    private static async Task<Command> Use(Machine guest, Homelab homelab)
+    {
+        var used = await homelab.Use(guest);
+        if (used.ExitCode is 0)
+        {
+            return used;
+        }
+
+        await homelab.UntilBooted(guest);
+        await Task.Delay(TimeSpan.FromSeconds(5));
+        return await homelab.Use(guest);
+    }
 
     private static int NumberOf(string version) =>
         YearSuffix().Match(version) is { Success: true } suffix ? int.Parse(suffix.Groups[1].Value, CultureInfo.InvariantCulture) : 0;

@@ -1,0 +1,42 @@
+using NannyOrleans.Bench.Unattended.World;
+
+namespace NannyOrleans.Bench.Unattended.Contenders;
+
+/// <summary>A moment at which a contender acts.</summary>
+/// <param name="At">The time.</param>
+/// <param name="Task">The name of the recurring task that it belongs to.</param>
+/// <param name="Installs">The machines for which it is a maintenance window; none for a download or an approval request.</param>
+internal sealed record Moment(DateTimeOffset At, string Task, IReadOnlyList<Machine> Installs)
+{
+    public const string Zone = "Europe/Berlin";
+
+    public UpdateScope Scope { get; init; }
+
+    /// <summary>When the plan is made that the owner approves; null without approval. Later releases are not in that plan.</summary>
+    public DateTimeOffset? PlannedAt { get; init; }
+
+    /// <summary>Lists one hour of each day of the year, in the homelab's time zone.</summary>
+    public static IEnumerable<DateTimeOffset> ListDaily(Scenario scenario, int hour)
+    {
+        var zone = TimeZoneInfo.FindSystemTimeZoneById(Zone);
+        for (var day = scenario.Start.Date.AddDays(1); day < scenario.End.Date; day = day.AddDays(1))
+        {
+            var local = day.AddHours(hour);
+            yield return new(local, zone.GetUtcOffset(local));
+        }
+    }
+
+    public bool Covers(Release release) => release.At < (PlannedAt ?? At) && Scope switch
+    {
+        UpdateScope.Security => release.IsSecurity,
+        UpdateScope.Packages => release.Source is not Release.Image,
+        _ => true,
+    };
+}
+
+internal enum UpdateScope
+{
+    Everything,
+    Packages,
+    Security,
+}

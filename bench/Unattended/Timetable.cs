@@ -1,0 +1,57 @@
+using NannyOrleans.Bench.Unattended.Contenders;
+using NannyOrleans.Bench.Unattended.World;
+
+namespace NannyOrleans.Bench.Unattended;
+
+/// <summary>Picks the moments at which something can happen, by the same rules for all contenders.</summary>
+internal sealed class Timetable(IEnumerable<Moment> moments, Homelab homelab)
+{
+    private readonly Queue<Moment> coming = new(moments.OrderBy(moment => moment.At));
+    private readonly List<Moment> played = [];
+
+    /// <summary>Takes the next moment worth playing before a time; null when there is none.</summary>
+    public Moment? TakeNext(DateTimeOffset before, bool isMirrorUp, IReadOnlyDictionary<Machine, Truth> truths)
+    {
+        while (coming.TryPeek(out var moment) && moment.At < before)
+        {
+            coming.Dequeue();
+            if (!isMirrorUp)
+            {
+                return moment;
+            }
+
+            // An approval may be requested even when nothing is pending.
+            if (moment.PlannedAt is not null || homelab.Published.Any(release => IsWorthPlaying(moment, release, truths)))
+            {
+                played.Add(moment);
+                return moment;
+            }
+        }
+
+        return null;
+    }
+
+    private bool IsWorthPlaying(Moment moment, Release release, IReadOnlyDictionary<Machine, Truth> truths)
+    {
+        if (!moment.Covers(release))
+        {
+            return false;
+        }
+
+        var earlier = played.FindAll(other => other.Covers(release));
+        var isNew = earlier.All(other => other.Task != moment.Task);
+        if (moment.Installs is [])
+        {
+            return isNew && Machine.Guests.Any(guest => truths[guest].Lacks(release));
+        }
+
+        if (!moment.Installs.Any(machine => truths[machine].Lacks(release)))
+        {
+            // It may restart a service that another task has left running.
+            return isNew && moment.Installs.Any(machine => truths[machine].Has(release) && truths[machine].OldCode is not []);
+        }
+
+        // A second window shows whether a bad version is installed or reported again, and each other task gets one try.
+        return !release.IsBad || isNew || earlier.Count(other => other.Installs.Intersect(moment.Installs).Any()) < 2;
+    }
+}
