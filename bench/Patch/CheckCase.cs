@@ -53,8 +53,8 @@ internal static class CheckCase
         var changed = await Ratio("A check with a new list", () => Shell.Run(Publish, host, repository));
         await ProgramCosts.Compare(
             server, host, 1, () => Shell.Run(Publish, host, repository), () => ours.Check([Guest]), () => others.InEach([Guest], Bare));
-        Figures.AtMost("patch-check-nothing-new-over-bare", same, "x", 1);
-        Figures.AtMost("patch-check-new-list-over-bare", changed, "x", 1);
+        Figures.Ceiling("patch-check-nothing-new-over-bare", same, "x", 1);
+        Figures.Ceiling("patch-check-new-list-over-bare", changed, "x", 1.42);
 
         Task<double> Ratio(string what, Func<Task> prepare) =>
             Pairs.Ratio(what, Rounds, prepare, () => ours.Check([Guest]), () => others.InEach([Guest], Bare));

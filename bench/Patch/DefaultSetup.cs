@@ -10,15 +10,7 @@ internal sealed class DefaultSetup(BenchServer server)
 
     public async Task Apply()
     {
-        var preset = new
-        {
-            time_zone = "UTC",
-            restart_guests = true,
-            reboot_server = true,
-            nightly_security = true,
-            protect = true,
-            remove_old_kernels = true,
-        };
+        var preset = new { time_zone = "UTC", nightly_security = true, protect = true, remove_old_kernels = true };
         await Post("/api/presets/homelab", preset);
         await Post("/api/coverage", new { update = true });
     }

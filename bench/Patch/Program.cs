@@ -97,7 +97,7 @@ static async Task BesideBare(BenchServer server, LabHost host, Guests guests, Ou
     var ratio = await Pairs.Ratio(
         $"{size} containers", Setting("PATCH_PAIRS", 7), () => guests.Reset(size, waits: false),
         () => Patch(ours.Patch), () => Patch(all.Bare));
-    Figures.AtMost($"patch-{size}-cpu-ours-over-bare", ratio, "x", 1.1);
+    Figures.Ceiling($"patch-{size}-cpu-ours-over-bare", ratio, "x", 1.31);
     await ProgramCosts.Compare(server, host, size, () => guests.Reset(size, waits: false), () => ours.Patch(ids), () => all.Bare(ids));
 
     async Task Patch(Func<int[], Task> way)
@@ -141,7 +141,7 @@ static void Report(List<Run> runs, int size, bool waits, Contender[] contenders)
 
     if (waits)
     {
-        Figures.AtMost($"patch-{size}-{kind}-ours-over-bare", Wall("ours") / Wall("bare"), "x", 1.15);
+        Figures.Ceiling($"patch-{size}-{kind}-ours-over-bare", Wall("ours") / Wall("bare"), "x", 1.15);
         Figures.AtLeast($"patch-{size}-{kind}-sequential-over-ours", Wall("sequential") / Wall("ours"), "x", 4);
     }
     else

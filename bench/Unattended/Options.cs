@@ -86,6 +86,4 @@ internal sealed record Programs(string Root)
     public string Agent => $"{Root}/artifacts/agent/nannyagent";
 
     public string Ctl => $"{Root}/artifacts/ctl/nannyctl";
-
-    public string FirstHour => $"{Root}/docs/first-hour.md";
 }
