@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json;
-using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
 using NannyOrleans.Api.Dashboard.Pages.Vulnerabilities;
 using NannyOrleans.Api.Dashboard.Shell;
