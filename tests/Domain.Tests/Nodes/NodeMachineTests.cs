@@ -373,7 +373,8 @@ public sealed class NodeMachineTests
     [Fact]
     public void A_settling_update_frees_its_slot_but_not_its_guest_and_takes_the_slot_back_for_a_repair()
     {
-        var node = NodeMachine.Assign(Registered with { Outbox = [Entry(1, vmid: 101), Entry(2, vmid: 101), Entry(3, vmid: 103)] }, 1);
+        OutboxEntry[] outbox = [Entry(1, PatchMode.Apply, 101), Entry(2, vmid: 101), Entry(3, vmid: 103)];
+        var node = NodeMachine.Assign(Registered with { Outbox = outbox }, guestsAtOnce: 1);
         var settling = new JobReport(Id(1), JobOutcome.Running, null) { IsSettling = true };
 
         node = NodeMachine.Report(Heard(node, JobOutcome.Running), Agent, settling, Noon).Value!;
