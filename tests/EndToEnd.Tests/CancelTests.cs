@@ -23,6 +23,7 @@ public sealed class CancelTests(GuestLab lab)
         Assert.Equal("1.0 installed", await package.Version());
         await package.Release("download");
         await NothingIsLeft(lab.Lab, Guest, running);
+        Assert.True(await package.IsServed(), "The cancellation has ended a process that is not the job's.");
     }
 
     [Fact]
@@ -46,6 +47,7 @@ public sealed class CancelTests(GuestLab lab)
         Assert.Equal("5.2 installed", await package.Version());
         Assert.Empty(await lab.Lab.Inside(Guest, "dpkg", "--audit"));
         await NothingIsLeft(lab.Lab, Guest, running);
+        Assert.True(await package.IsServed(), "The cancellation has ended a process that is not the job's.");
     }
 
     [Fact]
@@ -79,7 +81,8 @@ public sealed class CancelTests(GuestLab lab)
         Assert.Null(operation["packages_upgraded"]); // how much of it was done is not known
     }
 
-    /// <summary>Only what ran before the job is there.</summary>
+    /// <summary>Waits until no new process is left. An earlier one may be gone, such as the agent's read of /etc/os-release.</summary>
     internal static Task NothingIsLeft(LabCluster lab, int vmid, string[] before) => Waiting.Until(
-        async () => string.Join(' ', (await lab.Running(vmid)).Order()), now => now == string.Join(' ', before.Order()), $"only {string.Join(' ', before)} to run in {vmid}");
+        async () => string.Join(", ", (await lab.Running(vmid)).Except(before)), left => left is "",
+        $"the job's processes in {vmid} to end");
 }

@@ -15,9 +15,12 @@ internal sealed class HeldPackage(LabCluster lab, int vmid, string version) : IA
     public async Task Serve(string end, params string[] held)
     {
         await lab.Inside(vmid, "sh", "-c", Setup, "sh", version, end, string.Join(' ', held));
-        await Waiting.Until(
-            () => lab.Inside(vmid, "perl", "-MIO::Socket::INET", "-e", "print IO::Socket::INET->new('127.0.0.1:8099') ? 'up' : 'down'"), state => state is "up", "the repository");
+        await Waiting.Until(IsServed, isServed => isServed, "the repository");
     }
+
+    /// <summary>True while the repository's server is running.</summary>
+    public async Task<bool> IsServed() =>
+        await lab.Inside(vmid, "perl", "-MIO::Socket::INET", "-e", "print IO::Socket::INET->new('127.0.0.1:8099') ? 'up' : 'down'") is "up";
 
     /// <summary>Ends when the update is at this point and waits there.</summary>
     public Task Reached(string point) => Waiting.Until(

@@ -71,9 +71,13 @@ internal sealed partial class LabCluster(string directory) : IAsyncDisposable
         return $"{pid} {stat[(stat.LastIndexOf(')') + 2)..].Split(' ')[19]}";
     }
 
-    /// <summary>The names of all programs that run in a container, this look itself left out.</summary>
-    public async Task<string[]> Running(int vmid) => (await Inside(
-        vmid, "sh", "-c", "for one in /proc/[0-9]*; do [ $one = /proc/$$ ] || { read -r name <$one/comm && echo $name; } 2>/dev/null || :; done")).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    /// <summary>Lists the pid and name of each process in a container, except the shell that lists them.</summary>
+    public async Task<string[]> Running(int vmid)
+    {
+        const string List =
+            "cd /proc; for pid in [0-9]*; do [ $pid = $$ ] || { read -r name <$pid/comm && echo $pid $name; } 2>/dev/null || :; done";
+        return (await Inside(vmid, "sh", "-c", List)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    }
 
     /// <summary>Runs a command in a VM's inside, beside the agent and beside its guest agent.</summary>
     public async Task<string> InsideVm(int vmid, params string[] command) =>
