@@ -89,43 +89,8 @@ public sealed record Delivery
     }
 
     /// <summary>Makes one report of each night that is over, and messages of the other alerts that have waited long enough.</summary>
-    public Delivery Flush(DateTimeOffset now, Func<string> newId, IReadOnlyList<Alert> unsettled, NightReports reports)
-    {
-        // An alert whose end is here already must not be overtaken by it.
-        var all = Gathered.SelectMany(gathering => gathering.Alerts, (gathering, alert) => (gathering.Since, Alert: alert)).ToArray();
-        var ended = all.Where(entry => entry.Alert.EndedAt is not null).ToLookup(entry => entry.Alert.Key);
-        var waiting = all
-            .Select(entry => (entry.Since, entry.Alert, Night: reports.FindNight(entry.Alert)))
-            .Where(entry => entry.Night is not null && entry.Night.Id != ReportedNight && !ended.Contains(entry.Alert.Key))
-            .ToArray();
-        var held = waiting.Select(entry => entry.Alert).ToHashSet();
-        var rest = this with { Gathered = Select(alert => !held.Contains(alert)) };
-        var next = rest.Flush(now, newId, unsettled);
-        var messages = next.Outbox.Skip(Outbox.Count).Select(reports.AddPlan).ToList();
-        foreach (var night in waiting.GroupBy(entry => entry.Night!))
-        {
-            if (reports.IsReady(night.Key, now) || now - night.Min(entry => entry.Since) >= NightReports.LongestWait)
-            {
-                Alert[] alerts = [.. night.Select(entry => entry.Alert)];
-                messages.AddRange(alerts.Chunk(MostTogether).Select(part => reports.CreateMessage(newId(), night.Key, part)));
-                held.ExceptWith(alerts);
-                next = next with { ReportedNight = night.Key.Id };
-            }
-        }
-
-        if (messages is [])
-        {
-            return this;
-        }
-
-        return next with { Gathered = [.. Select(held.Contains), .. next.Gathered], Outbox = [.. Outbox, .. messages] };
-
-        Gathering[] Select(Func<Alert, bool> isWanted) =>
-        [
-            .. Gathered.Select(gathering => gathering with { Alerts = [.. gathering.Alerts.Where(isWanted)] })
-                .Where(gathering => gathering.Alerts is not []),
-        ];
-    }
+    public Delivery Flush(DateTimeOffset now, Func<string> newId, IReadOnlyList<Alert> unsettled, NightReports reports) =>
+        HaltMessages.Flush(this, now, newId, unsettled, reports).FlushWithReports(now, newId, unsettled, reports);
 
     /// <summary>
     /// Makes messages of what has waited long enough. An alert that has ended while it waited goes on waiting: it is sent if it comes
@@ -248,6 +213,44 @@ public sealed record Delivery
         }
 
         return StartAgain();
+    }
+
+    internal Gathering[] SelectGathered(Func<Alert, bool> isWanted) =>
+    [
+        .. Gathered.Select(gathering => gathering with { Alerts = [.. gathering.Alerts.Where(isWanted)] })
+            .Where(gathering => gathering.Alerts is not []),
+    ];
+
+    private Delivery FlushWithReports(DateTimeOffset now, Func<string> newId, IReadOnlyList<Alert> unsettled, NightReports reports)
+    {
+        // An alert whose end is here already must not be overtaken by it.
+        var all = Gathered.SelectMany(gathering => gathering.Alerts, (gathering, alert) => (gathering.Since, Alert: alert)).ToArray();
+        var ended = all.Where(entry => entry.Alert.EndedAt is not null).ToLookup(entry => entry.Alert.Key);
+        var waiting = all
+            .Select(entry => (entry.Since, entry.Alert, Night: reports.FindNight(entry.Alert)))
+            .Where(entry => entry.Night is not null && entry.Night.Id != ReportedNight && !ended.Contains(entry.Alert.Key))
+            .ToArray();
+        var held = waiting.Select(entry => entry.Alert).ToHashSet();
+        var rest = this with { Gathered = SelectGathered(alert => !held.Contains(alert)) };
+        var next = rest.Flush(now, newId, unsettled);
+        var messages = next.Outbox.Skip(Outbox.Count).Select(reports.AddPlan).ToList();
+        foreach (var night in waiting.GroupBy(entry => entry.Night!))
+        {
+            if (reports.IsReady(night.Key, now) || now - night.Min(entry => entry.Since) >= NightReports.LongestWait)
+            {
+                Alert[] alerts = [.. night.Select(entry => entry.Alert)];
+                messages.AddRange(alerts.Chunk(MostTogether).Select(part => reports.CreateMessage(newId(), night.Key, part)));
+                held.ExceptWith(alerts);
+                next = next with { ReportedNight = night.Key.Id };
+            }
+        }
+
+        if (messages is [])
+        {
+            return this;
+        }
+
+        return next with { Gathered = [.. SelectGathered(held.Contains), .. next.Gathered], Outbox = [.. Outbox, .. messages] };
     }
 
     // While a message waits, only its arrival shows that the target works.

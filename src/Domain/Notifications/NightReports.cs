@@ -37,6 +37,8 @@ public sealed class NightReports(
         ? nights.LastOrDefault(night => night.Runs.Any(run => IsAbout(alert, run)))
         : null;
 
+    internal ScheduleRun? FindRun(Alert alert) => nights.SelectMany(night => night.Runs).FirstOrDefault(run => IsNamedIn(alert, run));
+
     internal bool IsReady(ReportedNight night, DateTimeOffset now)
     {
         var isWatched = night.Runs.SelectMany(run => run.Targets).Any(target => target.Outcome is UpdateOutcome.Watching);
