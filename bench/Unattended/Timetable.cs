@@ -51,7 +51,13 @@ internal sealed class Timetable(IEnumerable<Moment> moments, Homelab homelab)
             return isNew && moment.Installs.Any(machine => truths[machine].Has(release) && truths[machine].OldCode is not []);
         }
 
+        // A good update that three windows have left out is probably held. Playing only Sundays can overstate its wait, but not hide it.
+        if (!release.IsBad)
+        {
+            return earlier.Count(other => other.Task == moment.Task) < 3 || moment.At.DayOfWeek is DayOfWeek.Sunday;
+        }
+
         // A second window shows whether a bad version is installed or reported again, and each other task gets one try.
-        return !release.IsBad || isNew || earlier.Count(other => other.Installs.Intersect(moment.Installs).Any()) < 2;
+        return isNew || earlier.Count(other => other.Installs.Intersect(moment.Installs).Any()) < 2;
     }
 }

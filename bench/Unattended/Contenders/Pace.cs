@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using NannyOrleans.Bench.Unattended.World;
 using static NannyOrleans.Bench.Unattended.Contenders.Installation;
@@ -98,8 +99,14 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     /// <summary>Goes on in steps while something waits for the clock, such as a run or a second round of probes.</summary>
     private async Task Settle()
     {
+        var watch = Stopwatch.StartNew();
         while (true)
         {
+            if (watch.Elapsed > TimeSpan.FromMinutes(45))
+            {
+                throw new TimeoutException("Waited 45 minutes for a run or a health check to end.");
+            }
+
             var done = installation.JobsDone;
             await Task.WhenAll(Machine.Hosts.Select(Discover));
             await UntilIdle(AfterJob);
@@ -127,6 +134,11 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
     {
         var isNoticed = to - clock.Now > Unnoticed;
         await clock.Set(to);
+        if (isNoticed)
+        {
+            await installation.StopAgents();
+        }
+
         if (beforeAgentsStart is not null)
         {
             await beforeAgentsStart();
@@ -137,7 +149,6 @@ internal sealed class Pace(Installation installation, JumpingClock clock)
             return;
         }
 
-        await installation.StopAgents();
         var stoppedAt = clock.Now;
         installation.StartAgents();
         await installation.RenewToken();
