@@ -20,6 +20,13 @@ internal sealed class HostStage(NightPlan plan, Estate estate, IUpdater updater,
             return (outcome = await updater.FindOutcomeOfHostSchedule()) is not null;
         }, cancellationToken);
         await updater.WaitUntilIdle();
+        var result = await Judge(outcome!, working, began);
+        if (result.Missed is 0)
+        {
+            return result;
+        }
+
+        await Task.Delay(Night.Grace, cancellationToken);
         return await Judge(outcome!, working, began);
     }
 

@@ -10,7 +10,7 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 internal sealed class Night(NightPlan plan, string folder, Options options, CancellationToken cancellationToken)
 {
     // The real morning is hours away, so the tool gets this much longer before anything counts as missed.
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(45);
+    public static readonly TimeSpan Grace = TimeSpan.FromSeconds(45);
 
     private readonly string logs = options.Keep is null ? $"{folder}/logs" : $"{options.Keep}/night-{plan.Seed}";
     private readonly List<string> diary = [];
@@ -30,6 +30,7 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
         await using IUpdater updater = build is null
             ? new Rival(options, plan.Seed, estate.Lab, template, logs, cancellationToken)
             : new Product(estate, build, options.RebootsGuests, logs, cancellationToken);
+        List<Tally> tallies = [];
         try
         {
             await estate.Start(plan, template, archive, build);
@@ -51,10 +52,9 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
 
             var next = updater is Product product && judgement.RepairSeconds is not null ? await UpdateAgain(product, estate) : null;
             var stores = await clients.ReadBack("guests", cancellationToken);
-            List<Tally> tallies = [];
             if (!plan.HasOnlyHostUpdate)
             {
-                tallies.Add(new("guests", judgement.Impact, await updater.CollectNotifications(), stores));
+                tallies.Add(new("guests", judgement.Impact, judgement.Missed, await updater.CollectNotifications(), stores));
             }
 
             HostResult? host = null;
@@ -64,7 +64,7 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
                 var earlier = stores;
                 stores = await clients.ReadBack("hosts", cancellationToken);
                 var added = stores.Zip(earlier, (after, before) => after.Subtract(before));
-                tallies.Add(new("hosts", host.Impact, await updater.CollectNotifications(), [.. added]));
+                tallies.Add(new("hosts", host.Impact, host.Missed, await updater.CollectNotifications(), [.. added]));
             }
 
             return new(plan, diary, judgement, stores, clock.Elapsed) { Next = next, Host = host, Tallies = tallies };
@@ -72,7 +72,7 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
             diary.Add($"MISSED night: it could not be finished: {exception.Message}");
-            return new(plan, diary, null, [], clock.Elapsed);
+            return new(plan, diary, null, [], clock.Elapsed) { Tallies = tallies };
         }
         finally
         {
@@ -141,7 +141,7 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
         {
             await updater.SaveState();
         }
-        catch (HttpRequestException exception)
+        catch (Exception exception) when (exception is HttpRequestException or IOException or TaskCanceledException)
         {
             diary.Add($"The server's tasks and alerts could not be saved: {exception.Message}");
         }

@@ -3,9 +3,10 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 /// <summary>The figures by which the tools are compared, for one stage of one night. All of them add up over nights.</summary>
 /// <param name="Stage"><c>guests</c> or <c>hosts</c>.</param>
 /// <param name="Impact">The effects of the stage's updates.</param>
+/// <param name="Unreported">The broken machines that no alert or email names.</param>
 /// <param name="Notifications">The notifications about the stage.</param>
 /// <param name="Stores">The writes that were acknowledged or lost in the stage.</param>
-internal sealed record Tally(string Stage, Impact Impact, List<Notification> Notifications, List<Store> Stores)
+internal sealed record Tally(string Stage, Impact Impact, int Unreported, List<Notification> Notifications, List<Store> Stores)
 {
     public static void PrintSums(IEnumerable<Tally> tallies)
     {
@@ -31,7 +32,7 @@ internal sealed record Tally(string Stage, Impact Impact, List<Notification> Not
         var problems = Notifications.FindAll(notification => !notification.IsRecovery);
         yield return ("broken-mornings", Impact.IsBroken ? 1 : 0);
         yield return ("broken-beyond-habits", Impact.IsBrokenBeyondHabits ? 1 : 0);
-        yield return ("broken-silently", Impact.IsBroken && !problems.Any(problem => problem.IsDelivered) ? 1 : 0);
+        yield return ("broken-silently", Impact.IsBroken && (Unreported > 0 || !problems.Any(problem => problem.IsDelivered)) ? 1 : 0);
 
         // An open outage lasts until the owner gets up, so its seconds would only measure when the judge stopped watching.
         var ended = Impact.Outages.Where(outage => !outage.IsOpen).ToList();

@@ -5,7 +5,7 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 /// <summary>Polls for conditions, slowly enough not to load the server.</summary>
 internal static class Wait
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(60);
 
     public static async Task Until(string what, Func<Task<bool>> condition, CancellationToken cancellationToken)
     {
@@ -20,7 +20,7 @@ internal static class Wait
                     return;
                 }
             }
-            catch (HttpRequestException exception)
+            catch (Exception exception) when (exception is HttpRequestException || exception.InnerException is TimeoutException)
             {
                 // The server's guest is updated and rebooted like the others.
                 problem = $" The last error was: {exception.Message}";

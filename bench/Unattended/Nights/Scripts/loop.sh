@@ -4,7 +4,8 @@
 upgrade='export DEBIAN_FRONTEND=noninteractive PATH=/usr/sbin:/usr/bin
     apt-get -qq update --error-on=any && apt-get -qq -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold dist-upgrade'
 pull='if [ -d /opt/shop ]; then docker compose --project-directory /opt/shop up --detach --pull always --quiet-pull --wait; fi'
-check='until systemctl is-system-running --wait | grep -q "running\|degraded"; do sleep 1; done; ! systemctl --failed --no-legend | grep .'
+check='until systemctl is-system-running --wait | grep -q "running\|degraded"; do sleep 1; done
+    ! systemctl --state=failed,auto-restart --no-legend | grep .'
 
 update_guest() { # ID REBOOTS
     echo "== $1"
