@@ -82,7 +82,9 @@ internal sealed class Webhook(string file, CancellationToken cancellationToken)
 
     private static (string Id, bool HasEnded) GetKey(JsonElement alert) => (Text(alert, "id"), HasEnded(alert));
 
-    private static string DescribeNews(JsonElement alert) => string.Join('\n', NewsFields.Select(field => Text(alert, field)));
+    // The API and the webhook escape a version's plus sign differently, so each value is serialized again.
+    private static string DescribeNews(JsonElement alert) => string.Join(
+        '\n', NewsFields.Select(field => alert.TryGetProperty(field, out var value) ? JsonSerializer.Serialize(value) : "null"));
 
     private static bool HasEnded(JsonElement alert) => Text(alert, "ended_at") is not "";
 

@@ -1,6 +1,7 @@
 #!/bin/sh
 # The administrator's cron job on the node: loop.sh guests REBOOTS | node NAME
 # It prints only failures, and logs everything else to $LOG. needrestart restarts the guests' services.
+unset TMPDIR # cron sets none, and pct exec would pass the benchmark's on to guests that don't have that directory
 upgrade='export DEBIAN_FRONTEND=noninteractive PATH=/usr/sbin:/usr/bin
     apt-get -qq update --error-on=any && apt-get -qq -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold dist-upgrade'
 pull='if [ -d /opt/shop ]; then docker compose --project-directory /opt/shop up --detach --pull always --quiet-pull --wait; fi'
