@@ -49,6 +49,23 @@ public sealed class RunReportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_scheduled_node_update_that_halts_sends_one_notification()
+    {
+        string[] kinds = ["campaign-halted", "patch-failed", "schedule-missed"];
+        await fleet.Grains.Alerting().PutRule("problems", new() { Kinds = kinds, WaitSeconds = 600 });
+        fleet.AtWork = work => Task.FromResult(work.Job is not PatchHost);
+        await Play(await fleet.Add(fleet.Nightly() with { Action = ScheduleAction.Campaign, Campaign = new(PatchMode.Apply, "admin") }));
+        foreach (var kind in kinds)
+        {
+            await fleet.OpenAlerts(kind);
+        }
+
+        await fleet.SetClockTo(fleet.Now.AddMinutes(10));
+
+        Assert.Equal(kinds, Assert.Single(await AwaitMessages(1)).Alerts.Select(alert => alert.Kind).Order());
+    }
+
+    [Fact]
     public async Task A_node_window_that_was_not_approved_is_offered_again_a_week_later()
     {
         var hosts = await fleet.Add(fleet.Nightly("hosts") with

@@ -88,7 +88,7 @@ public sealed record Delivery
         return this with { Cursor = notices[^1].Number, Gathered = gathered };
     }
 
-    /// <summary>Makes one report of each night that is over, and messages of the other alerts that have waited long enough.</summary>
+    /// <summary>Makes one message of each halt and of each night that is over, and messages of the other alerts that are due.</summary>
     public Delivery Flush(DateTimeOffset now, Func<string> newId, IReadOnlyList<Alert> unsettled, NightReports reports) =>
         HaltMessages.Flush(this, now, newId, unsettled, reports).FlushWithReports(now, newId, unsettled, reports);
 

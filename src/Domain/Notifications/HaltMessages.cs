@@ -24,7 +24,7 @@ internal static class HaltMessages
                 continue;
             }
 
-            var message = CreateMessage(newId(), halt, [.. related.Select(entry => entry.Alert)]);
+            var message = CreateMessage(newId(), halt, related.Select(entry => entry.Alert));
             var sent = message.Alerts.ToHashSet();
             gathered.RemoveAll(entry => sent.Contains(entry.Alert));
             delivery = delivery with
@@ -45,15 +45,15 @@ internal static class HaltMessages
         }
 
         return alert.Kind is "schedule-missed"
-            && reports.FindRun(alert) is { Reason: null, Schedule.Campaign: not null, Targets: [_, ..] } run
-            && run.Targets.All(target => target.Via.Cluster == halt.Cluster);
+            && reports.FindRun(alert) is { Targets: [_, ..] } run
+            && run.Targets.All(target => halt.Key.StartsWith($"{halt.Kind}/{target.Via.Cluster}/{target.Work}/", StringComparison.Ordinal));
     }
 
-    // The schedule's alert gets no line, because it only repeats the reason for the halt.
-    private static Message CreateMessage(string id, Alert halt, Alert[] related)
+    // An outage gives the title and the link. The schedule's alert gets no line, because it only repeats the reason for the halt.
+    private static Message CreateMessage(string id, Alert halt, IEnumerable<Alert> related)
     {
-        var message = Message.Of(id, [halt]);
-        var failures = related.Where(alert => alert.Machine is not null).Select(alert => alert.Text);
-        return message with { Lines = [.. message.Lines, .. failures], Alerts = [halt, .. related] };
+        Alert[] alerts = [.. related.Prepend(halt).OrderByDescending(alert => alert.IsOutage)];
+        var parts = alerts.Where(alert => alert.Kind is not "schedule-missed").Select(alert => Message.Of(id, [alert])).ToList();
+        return parts[0] with { Lines = [.. parts.SelectMany(part => part.Lines).Distinct()], Alerts = alerts };
     }
 }

@@ -93,7 +93,8 @@ public sealed record MessageWords(string Server, TimeZoneInfo Zone)
             return (title, lines);
         }
 
-        if (message.Alerts is [_])
+        // Alerts of different kinds have no common title, so they go under that of the first.
+        if (message.Alerts is [_] || message.Alerts.Any(alert => alert.Kind != message.Alerts[0].Kind))
         {
             var (heading, rest) = Split(first);
             lines[0] = rest;

@@ -10,14 +10,16 @@ namespace NannyOrleans.Domain.Tests.Notifications;
 
 public sealed class HaltMessageTests
 {
-    private static readonly ScheduleRun Run = Scheduled.Run(new RunTarget("host", "pve1", Some.Key)) with
+    private static readonly ScheduleRun Run = Scheduled.Run(new RunTarget("host", "pve1", Some.Key) { Work = Some.Id(2) }) with
     {
         Schedule = Scheduled.Daily with { Action = ScheduleAction.Campaign, Campaign = new(PatchMode.Apply, "admin") },
     };
 
     private static readonly NightReports Reports = new([new(Run.Id, [Run], Some.Noon)], [], new([], []), TimeSpan.FromMinutes(1));
 
-    private static readonly Alert Halt = new("campaign-halted", AlertLevel.Error, "halt", "the rolling update has halted", "/campaigns/1")
+    private static readonly string HaltKey = $"campaign-halted/{Some.Cluster}/{Some.Id(2)}/pve1";
+
+    private static readonly Alert Halt = new("campaign-halted", AlertLevel.Error, HaltKey, "the rolling update has halted", "/campaigns/1")
     {
         Id = "1",
         Cluster = Some.Cluster,
@@ -42,10 +44,21 @@ public sealed class HaltMessageTests
 
         var flushed = Flush(delivery, seconds: 30);
         var message = Assert.Single(flushed.Outbox);
-        Assert.Equal([Halt, Outage, Missed], message.Alerts);
-        Assert.Equal([Halt.Text, Halt.Cure, Outage.Text], message.Lines);
-        Assert.Equal((Halt.Text, Halt.Page), (message.Title, message.Page));
+        Assert.Equal([Outage, Halt, Missed], message.Alerts);
+        Assert.Equal([Outage.Text, Outage.Cure, Halt.Text, Halt.Cure], message.Lines);
+        Assert.Equal((Outage.Text, "/agents/web?repair=true"), (message.Title, message.Page));
+        Assert.DoesNotContain(Outage.Text, new MessageWords("server", TimeZoneInfo.Utc).ForPeople(message).Lines);
         Assert.Empty(flushed.Gathered);
+    }
+
+    [Fact]
+    public void The_halt_of_another_rolling_update_does_not_stand_for_the_schedule()
+    {
+        var other = Halt with { Key = $"campaign-halted/{Some.Cluster}/{Some.Id(3)}/pve1" };
+
+        var outbox = Flush(ReadTenSecondsApart(other, Missed), seconds: 30).Outbox;
+
+        Assert.Equal([other], Assert.Single(outbox).Alerts);
     }
 
     [Fact]
