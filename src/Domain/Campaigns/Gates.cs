@@ -22,6 +22,9 @@ public static class Gates
     /// <summary>The condition that HA manages no service that cannot leave the node, or is to stop those.</summary>
     public const string HaPinned = "ha-pinned";
 
+    /// <summary>The condition that a node's package repositories are set up correctly.</summary>
+    public const string RepositoryGate = "repositories";
+
     /// <summary>Before something is installed on a node.</summary>
     public static IReadOnlyList<GateResult> BeforePatch(CampaignState campaign, NodeName node, ClusterPicture picture, DateTimeOffset now) =>
         BeforePatch(campaign, node, picture, QuorumCount.Of(picture, now), now);
@@ -341,10 +344,10 @@ public static class Gates
 
     private static GateResult Repositories(CampaignOrder order, NodePicture? seen, NodeName node) => seen?.RepositoryProblems switch
     {
-        null => Wait("repositories", $"{node} could not say whether its package repositories are in order."),
-        [] => Pass("repositories", $"The package repositories of {node} are in order."),
-        [var first, ..] when order.AcceptRepositoryProblems => Pass("repositories", $"{first} (accepted)"),
-        [var first, ..] => Wait("repositories", $"{node}: {first}"),
+        null => Wait(RepositoryGate, $"{node} could not say whether its package repositories are in order."),
+        [] => Pass(RepositoryGate, $"The package repositories of {node} are in order."),
+        [var first, ..] when order.AcceptRepositoryProblems => Pass(RepositoryGate, $"{first} (accepted)"),
+        [var first, ..] => Wait(RepositoryGate, $"{node}: {first}"),
     };
 
     private static GateResult Pass(string name, string reason) => new(name, GateVerdict.Pass, reason);

@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Batches;
+using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
@@ -105,13 +106,7 @@ public static class RunPlans
             // A host without updates may still need its restart.
             var planned = target with { Plan = target.Work, Work = null, Packages = listed.Packages.Count + unversioned.Length };
             planned = planned with { Items = RunOutcomes.ListItems(listed) };
-            if (planned.Packages > 0 || listed.Removed is not [] || run.Schedule.Campaign is not null)
-            {
-                return planned;
-            }
-
-            // After an update by hand, for example. What a restart leaves alone would be work for ever.
-            if (listed.ServicesRestartable is [_, ..] && check.ServiceOrder is not null)
+            if (HasWork(check) || run.Schedule.Campaign is not null)
             {
                 return planned;
             }
@@ -127,7 +122,35 @@ public static class RunPlans
                 return planned;
             }
 
-            return ExploitedFixes.After(planned with { Status = TargetStatus.Succeeded, Held = RunOutcomes.HeldIn(check) }, check);
+            return Finish(planned, check);
+        }
+    }
+
+    /// <summary>Spares users the approval of a rolling update if none of its nodes has anything to install, restart or reboot.</summary>
+    /// <param name="run">A planned run that would ask for approval.</param>
+    /// <param name="dryRuns">The dry runs of its last round. A node whose plan is not among them still needs approval.</param>
+    /// <param name="clusters">The plan of each cluster.</param>
+    public static ScheduleRun SkipEmptyApproval(
+        ScheduleRun run, IReadOnlyList<OperationRecord> dryRuns, IReadOnlyDictionary<ClusterId, CampaignPlan> clusters)
+    {
+        var checks = dryRuns.ToDictionary(check => check.Id);
+        if (!run.Open.All(NeedsNothing))
+        {
+            return run;
+        }
+
+        return run.WithOpen(node => Finish(node, checks[node.Plan!.Value])) with { Status = RunStatus.Ready };
+
+        bool NeedsNothing(RunTarget node)
+        {
+            // With pins, updates are pending that the earlier ring has not tested.
+            if (node.Pins is not null || !checks.TryGetValue(node.Plan!.Value, out var check))
+            {
+                return false;
+            }
+
+            var plan = clusters[node.Via.Cluster].Nodes.FirstOrDefault(planned => planned.Node == node.Via.Node);
+            return !HasWork(check) && check.Findings!.SecurityLeftOpen is not [_, ..] && plan is not null && IsUpToDate(plan);
         }
     }
 
@@ -164,6 +187,26 @@ public static class RunPlans
                 .Where(item => !HoldChecks.Covers(check.Exclusions, item.Name) && check.Only?.Contains(item.Name) is not false),
         ];
     }
+
+    private static bool HasWork(OperationRecord check)
+    {
+        var listed = check.Findings!;
+        if (listed.Packages is not [] || listed.Removed is not [] || WithoutVersion(check) is not [])
+        {
+            return true;
+        }
+
+        // After an update by hand, for example. A service that is never restarted doesn't count, or there would always be work.
+        return listed.ServicesRestartable is [_, ..] && check.ServiceOrder is not null;
+    }
+
+    // With a broken repository, an empty list of updates proves nothing.
+    private static bool IsUpToDate(NodePlan node) =>
+        node.Forecast?.Restart is { Outlook: RestartOutlook.NotExpected or RestartOutlook.None, Reasons: [] }
+        && node.Gates.Any(gate => gate is { Name: Gates.RepositoryGate, Verdict: GateVerdict.Pass });
+
+    private static RunTarget Finish(RunTarget target, OperationRecord check) =>
+        ExploitedFixes.After(target with { Status = TargetStatus.Succeeded, Held = RunOutcomes.HeldIn(check) }, check);
 
     // As in a run without a plan, where the installation itself would have failed.
     private static ScheduleRun WithoutSourcesAfterFailure(ScheduleRun run)

@@ -80,7 +80,8 @@ internal sealed class RunWorkers(IGrainFactory grains, IOperationHistory history
     }
 
     /// <summary>Adds to the nodes of a planned run whether they reboot, and what that means for their guests.</summary>
-    public async Task<ScheduleRun> AddForecasts(ScheduleRun run)
+    /// <remarks>If that leaves nothing to approve, the run is ready instead.</remarks>
+    public async Task<ScheduleRun> AddForecasts(ScheduleRun run, IReadOnlyList<OperationRecord> dryRuns)
     {
         if (run.Schedule.Campaign is not { } order)
         {
@@ -91,7 +92,8 @@ internal sealed class RunWorkers(IGrainFactory grains, IOperationHistory history
             run.Open.Select(host => host.Via.Cluster).Distinct(),
             async cluster => (cluster, await grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value).Plan(order)));
         var byCluster = plans.ToDictionary();
-        return run.WithOpen(host => PlanReport.AddForecast(host, byCluster[host.Via.Cluster]));
+        return RunPlans.SkipEmptyApproval(run, dryRuns, byCluster)
+            .WithOpen(host => PlanReport.AddForecast(host, byCluster[host.Via.Cluster]));
     }
 
     /// <summary>Reads the operations of the run's batches, or the patches of its hosts.</summary>

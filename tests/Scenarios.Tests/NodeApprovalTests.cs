@@ -1,0 +1,78 @@
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+/// <summary>A scheduled rolling update asks for approval unless all its nodes are known to need nothing.</summary>
+public sealed class NodeApprovalTests : IAsyncLifetime
+{
+    private InProcessFleet fleet = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        fleet = await InProcessFleet.Start();
+        await fleet.AddCluster(3);
+        fleet.Agents.ToList().ForEach(agent => Report(agent, host => host));
+    }
+
+    public ValueTask DisposeAsync() => fleet.DisposeAsync();
+
+    [Theory]
+    [InlineData(RebootPolicy.IfNeeded)]
+    [InlineData(RebootPolicy.Never)]
+    public async Task Nodes_that_need_nothing_need_no_approval(RebootPolicy reboot)
+    {
+        var (schedule, window) = await Plan(reboot);
+        await fleet.Run(schedule, window, RunStatus.Ready);
+
+        await fleet.SetClockTo(window);
+
+        Assert.Equal("3 had nothing", RunSummary.Of(await fleet.Run(schedule, window)).Text);
+        Assert.Empty(fleet.Done);
+    }
+
+    [Theory]
+    [InlineData("update")]
+    [InlineData("reboot required")]
+    [InlineData("reboot unknown")]
+    [InlineData("broken repository")]
+    [InlineData("always reboot")]
+    public async Task Any_possible_work_needs_approval_for_all_nodes(string cause)
+    {
+        if (cause is "update")
+        {
+            fleet.Publish("openssl");
+        }
+
+        Report(fleet.Agents[1], host => cause switch
+        {
+            "reboot required" => host with { RebootRequired = true },
+            "reboot unknown" => host with { RebootRequired = null },
+            "broken repository" => host with { RepositoryProblems = ["No repository of Proxmox VE is enabled."] },
+            _ => host,
+        });
+
+        var (schedule, window) = await Plan(cause is "always reboot" ? RebootPolicy.Always : RebootPolicy.IfNeeded);
+
+        Assert.Equal(3, (await fleet.Run(schedule, window, RunStatus.AwaitingApproval)).Open.Count());
+    }
+
+    private void Report(InProcessAgent agent, Func<HostSeen, HostSeen> change) =>
+        agent.Host.Says = report => report with { Host = change(report.Host! with { PendingUpdates = 0, PackageListsAt = fleet.Now }) };
+
+    private async Task<(Schedule Schedule, DateTimeOffset Window)> Plan(RebootPolicy reboot)
+    {
+        var schedule = await fleet.Add(fleet.Nightly("hosts") with
+        {
+            Action = ScheduleAction.Campaign,
+            Campaign = new CampaignOrder(PatchMode.Apply, "admin") { Reboot = reboot },
+            When = "first Saturday at 03:00",
+            ApprovalLead = TimeSpan.FromHours(18),
+        });
+        var window = fleet.NextWindow(schedule);
+        await fleet.SetClockTo(window.AddHours(-18));
+        return (schedule, window);
+    }
+}
