@@ -27,6 +27,18 @@ await using IContender contender = options.With switch
     _ => new Nanny(homelab, options.Programs),
 };
 var judge = new Judge(Console.WriteLine);
-await new Year(scenario, homelab, contender, judge).Play();
-judge.Score.Print();
+try
+{
+    await new Year(scenario, homelab, contender, judge).Play();
+}
+catch (Exception)
+{
+    // These results may have taken hours. They come without figure lines, which would claim a whole year.
+    judge.Say("the year has stopped with an error, so these totals are incomplete");
+    judge.Score.PrintTotals();
+    throw;
+}
+
+judge.Score.PrintTotals();
+judge.Score.PrintFigures();
 return 0;

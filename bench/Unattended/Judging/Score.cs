@@ -42,7 +42,7 @@ internal sealed class Score
 
     public double Minutes { get; set; }
 
-    public void Print()
+    public void PrintTotals()
     {
         Guests.Print();
         Hosts.Print();
@@ -52,6 +52,10 @@ internal sealed class Score
         Figures.Say($"notifications: {Itemize(Messages)}");
         Figures.Say($"actions of the owner: {Itemize(Actions)}");
         Figures.Say($"machine-days with nothing open: {100 * DaysTrulyFine / Days:F1} % of {Days:F0}");
+    }
+
+    public void PrintFigures()
+    {
         Figures.Exactly("acknowledged-writes-lost", Guests.WritesLost + Hosts.WritesLost, "writes", 0);
         var allowed = CountMessages(MessageKind.Incident, MessageKind.Recovery, MessageKind.Digest);
         Figures.Exactly("notifications-beyond-incidents", Messages.Count - allowed, "messages", 0);

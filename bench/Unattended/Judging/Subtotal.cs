@@ -20,6 +20,9 @@ internal sealed class Subtotal(string name)
     {
         Figures.Say($"{name}: acknowledged writes lost: {WritesLost} of {Writes}");
         Figures.Say($"{name}: mornings with a broken service: {BrokenMornings.Count}, {CausedMornings.Count} of them caused by the tool");
-        Figures.Say($"{name}: days that a security fix waited: {Waits.Average():F2} on average, {Waits.Max():F2} at most");
+        if (Waits.Count > 0)
+        {
+            Figures.Say($"{name}: days that a security fix waited: {Waits.Average():F2} on average, {Waits.Max():F2} at most");
+        }
     }
 }
