@@ -60,7 +60,8 @@ public sealed class SiloOptions
 
     /// <summary>
     /// How many guests of one host are updated at the same time. By default, up to four more may be waiting for their health checks after
-    /// the installation. If you set a value, those guests count too.
+    /// the installation. If you set a value, those guests count too. A guest that waits for a lock, snapshot or backup doesn't count until
+    /// it installs, so up to twice as many may briefly overlap.
     /// </summary>
     [Range(1, 64)]
     public int GuestJobsAtOnce { get; set; } = 4;
