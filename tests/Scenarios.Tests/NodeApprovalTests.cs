@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
@@ -55,6 +56,56 @@ public sealed class NodeApprovalTests : IAsyncLifetime
         });
 
         var (schedule, window) = await Plan(cause is "always reboot" ? RebootPolicy.Always : RebootPolicy.IfNeeded);
+
+        Assert.Equal(3, (await fleet.Run(schedule, window, RunStatus.AwaitingApproval)).Open.Count());
+    }
+
+    [Fact]
+    public async Task A_run_that_only_reboots_says_so()
+    {
+        var (schedule, window) = await Plan(RebootPolicy.Always);
+        var run = await fleet.Run(schedule, window, RunStatus.AwaitingApproval);
+        await fleet.Grains.RunsOf(schedule).Answer(run.Id, isApproved: true, "admin");
+
+        await fleet.SetClockTo(window);
+
+        Assert.Equal("3 rebooted", RunSummary.Of(await fleet.Run(schedule, window)).Text);
+    }
+
+    [Fact]
+    public async Task A_node_that_could_not_be_checked_is_not_passed_over_silently()
+    {
+        fleet.Agents[1].Instead = job => Task.FromResult(new JobReport(job.Id, JobOutcome.Failed, "apt-get update failed."));
+
+        var (schedule, window) = await Plan(RebootPolicy.Never);
+
+        Assert.Equal(2, (await fleet.Run(schedule, window, RunStatus.AwaitingApproval)).Open.Count());
+    }
+
+    [Fact]
+    public async Task An_empty_plan_proves_nothing_without_the_security_repository()
+    {
+        fleet.Agents[1].Instead = async job =>
+        {
+            var report = await fleet.Agents[1].Host.Do(job);
+            const string Gap = """{"gaps":[{"code":"no-security-archive","message":"Add it."}],""";
+            return report with { StandardOutput = Gap + report.StandardOutput![1..] };
+        };
+
+        var (schedule, window) = await Plan(RebootPolicy.Never);
+
+        Assert.Equal(3, (await fleet.Run(schedule, window, RunStatus.AwaitingApproval)).Open.Count());
+    }
+
+    [Fact]
+    public async Task A_cluster_whose_last_rolling_update_has_halted_does_not_succeed()
+    {
+        fleet.AtWork = work => Task.FromResult(work.Job is not RebootHost);
+        var rebooting = new CampaignOrder(PatchMode.Apply, "admin") { Reboot = RebootPolicy.Always };
+        var once = fleet.Nightly("earlier") with { Action = ScheduleAction.Campaign, Campaign = rebooting, When = "0 0 1 1 *" };
+        Assert.Equal(1, RunSummary.Of(await fleet.RunNow(await fleet.Add(once))).Failed);
+
+        var (schedule, window) = await Plan(RebootPolicy.Never);
 
         Assert.Equal(3, (await fleet.Run(schedule, window, RunStatus.AwaitingApproval)).Open.Count());
     }

@@ -172,7 +172,7 @@ internal static class RunEndpoints
 
         if (run.Status is RunStatus.Ready)
         {
-            notice.Say("The plan was approved already.");
+            notice.Say(run.AnsweredBy is null ? "This run needs no approval." : "The plan was approved already.");
         }
 
         return Accepted(name, await grains.RunsOf(run.Schedule).Answer(run.Id, isApproved: true, who.Name));

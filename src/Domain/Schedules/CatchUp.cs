@@ -5,8 +5,8 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Domain.Schedules;
 
 /// <summary>
-/// Offers a rolling update again a week after its window was missed, frozen or not approved. The offer always needs approval, because
-/// nobody has agreed to a reboot on that day.
+/// Offers a rolling update again a week after its window was missed, frozen or not approved. The offer needs approval in any schedule,
+/// because nobody has agreed to a reboot on that day.
 /// </summary>
 public static class CatchUp
 {

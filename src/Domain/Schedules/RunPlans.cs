@@ -1,5 +1,4 @@
 using NannyOrleans.Domain.Batches;
-using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
@@ -126,34 +125,6 @@ public static class RunPlans
         }
     }
 
-    /// <summary>Spares users the approval of a rolling update if none of its nodes has anything to install, restart or reboot.</summary>
-    /// <param name="run">A planned run that would ask for approval.</param>
-    /// <param name="dryRuns">The dry runs of its last round. A node whose plan is not among them still needs approval.</param>
-    /// <param name="clusters">The plan of each cluster.</param>
-    public static ScheduleRun SkipEmptyApproval(
-        ScheduleRun run, IReadOnlyList<OperationRecord> dryRuns, IReadOnlyDictionary<ClusterId, CampaignPlan> clusters)
-    {
-        var checks = dryRuns.ToDictionary(check => check.Id);
-        if (!run.Open.All(NeedsNothing))
-        {
-            return run;
-        }
-
-        return run.WithOpen(node => Finish(node, checks[node.Plan!.Value])) with { Status = RunStatus.Ready };
-
-        bool NeedsNothing(RunTarget node)
-        {
-            // With pins, updates are pending that the earlier ring has not tested.
-            if (node.Pins is not null || !checks.TryGetValue(node.Plan!.Value, out var check))
-            {
-                return false;
-            }
-
-            var plan = clusters[node.Via.Cluster].Nodes.FirstOrDefault(planned => planned.Node == node.Via.Node);
-            return !HasWork(check) && check.Findings!.SecurityLeftOpen is not [_, ..] && plan is not null && IsUpToDate(plan);
-        }
-    }
-
     /// <summary>Skips the targets whose plan has a version that is not tested any more. Of a run under way, it withdraws them.</summary>
     public static ScheduleRun WithoutUntested(ScheduleRun run, IReadOnlyList<OperationRecord> plans, IReadOnlyList<PackageVersion> tested)
     {
@@ -188,7 +159,8 @@ public static class RunPlans
         ];
     }
 
-    private static bool HasWork(OperationRecord check)
+    /// <summary>True when a dry run has found something to install, remove or restart.</summary>
+    internal static bool HasWork(OperationRecord check)
     {
         var listed = check.Findings!;
         if (listed.Packages is not [] || listed.Removed is not [] || WithoutVersion(check) is not [])
@@ -200,12 +172,8 @@ public static class RunPlans
         return listed.ServicesRestartable is [_, ..] && check.ServiceOrder is not null;
     }
 
-    // With a broken repository, an empty list of updates proves nothing.
-    private static bool IsUpToDate(NodePlan node) =>
-        node.Forecast?.Restart is { Outlook: RestartOutlook.NotExpected or RestartOutlook.None, Reasons: [] }
-        && node.Gates.Any(gate => gate is { Name: Gates.RepositoryGate, Verdict: GateVerdict.Pass });
-
-    private static RunTarget Finish(RunTarget target, OperationRecord check) =>
+    /// <summary>Ends a target whose dry run has found no work.</summary>
+    internal static RunTarget Finish(RunTarget target, OperationRecord check) =>
         ExploitedFixes.After(target with { Status = TargetStatus.Succeeded, Held = RunOutcomes.HeldIn(check) }, check);
 
     // As in a run without a plan, where the installation itself would have failed.

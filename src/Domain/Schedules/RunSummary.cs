@@ -162,15 +162,17 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
     private static IEnumerable<string> Installed(ILookup<TargetResult, RunTarget> results)
     {
         var held = results[TargetResult.Held].ToArray();
-        (TargetResult Result, string Words)[] parts =
+        var withoutUpdates = results[TargetResult.NothingToInstall];
+        (int Count, string Words)[] parts =
         [
-            (TargetResult.Updated, "updated"),
-            (TargetResult.NothingToInstall, "had nothing"),
-            (TargetResult.Held, $"{(held.Length is 1 ? "has" : "have")} {held.Sum(target => target.Held)} held"),
-            (TargetResult.Worse, "became unhealthy"),
-            (TargetResult.RolledBack, "rolled back"),
+            (results[TargetResult.Updated].Count(), "updated"),
+            (withoutUpdates.Count(target => target.WasRebooted), "rebooted"),
+            (withoutUpdates.Count(target => !target.WasRebooted), "had nothing"),
+            (held.Length, $"{(held.Length is 1 ? "has" : "have")} {held.Sum(target => target.Held)} held"),
+            (results[TargetResult.Worse].Count(), "became unhealthy"),
+            (results[TargetResult.RolledBack].Count(), "rolled back"),
         ];
-        return parts.Where(part => results.Contains(part.Result)).Select(part => $"{results[part.Result].Count()} {part.Words}");
+        return parts.Where(part => part.Count > 0).Select(part => $"{part.Count} {part.Words}");
     }
 
     private static Refusal? CauseOf(ScheduleRun run, RunTarget[] machines)

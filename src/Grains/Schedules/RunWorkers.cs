@@ -79,21 +79,22 @@ internal sealed class RunWorkers(IGrainFactory grains, IOperationHistory history
         });
     }
 
-    /// <summary>Adds to the nodes of a planned run whether they reboot, and what that means for their guests.</summary>
-    /// <remarks>If that leaves nothing to approve, the run is ready instead.</remarks>
-    public async Task<ScheduleRun> AddForecasts(ScheduleRun run, IReadOnlyList<OperationRecord> dryRuns)
+    /// <summary>Adds the reboot forecasts that the approval of a rolling update needs, or skips it if there is nothing to do.</summary>
+    public async Task<ScheduleRun> PrepareApproval(ScheduleRun run, IReadOnlyList<OperationRecord> dryRuns)
     {
         if (run.Schedule.Campaign is not { } order)
         {
             return run;
         }
 
-        var plans = await Portions.Ask(
-            run.Open.Select(host => host.Via.Cluster).Distinct(),
-            async cluster => (cluster, await grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value).Plan(order)));
-        var byCluster = plans.ToDictionary();
-        return RunPlans.SkipEmptyApproval(run, dryRuns, byCluster)
-            .WithOpen(host => PlanReport.AddForecast(host, byCluster[host.Via.Cluster]));
+        var clusters = await Portions.Ask(run.Open.Select(host => host.Via.Cluster).Distinct(), async id =>
+        {
+            var orchestrator = grains.GetGrain<IClusterPatchOrchestrator>(id.Value);
+            return (Id: id, Plan: await orchestrator.Plan(order), Previous: await orchestrator.Get());
+        });
+        var plans = clusters.ToDictionary(cluster => cluster.Id, cluster => cluster.Plan);
+        return EmptyRollingUpdate.SkipApproval(run, dryRuns, plans, clusters.Select(cluster => cluster.Previous))
+            .WithOpen(host => PlanReport.AddForecast(host, plans[host.Via.Cluster]));
     }
 
     /// <summary>Reads the operations of the run's batches, or the patches of its hosts.</summary>

@@ -303,7 +303,7 @@ internal sealed partial class ScheduleGrain(
         var operations = await Workers.Operations(run);
         var planned = RunPlans.Take(run, batch.Batch, operations, tested);
         var next = RunPlans.Continue(planned, now, NewId);
-        return State.With(next.Status is RunStatus.AwaitingApproval ? await Workers.AddForecasts(next, operations) : next);
+        return State.With(next.Status is RunStatus.AwaitingApproval ? await Workers.PrepareApproval(next, operations) : next);
     }
 
     private async Task<PackageVersion[]?> TestedByEarlierRing(Schedule schedule)
