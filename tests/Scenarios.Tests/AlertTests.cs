@@ -61,6 +61,23 @@ public sealed class AlertTests
     }
 
     [Fact]
+    public async Task A_clock_jump_during_a_search_does_not_count_as_time_that_a_node_was_silent()
+    {
+        await using var fleet = await InProcessFleet.Start();
+        await fleet.AddCluster(1, Guest("web"));
+        fleet.Watches = true;
+        fleet.HostsReport = false;
+        var resumedAt = fleet.Now.AddHours(13);
+
+        await fleet.SetClockAtCall(nameof(IClusterWatchGrain.Search), resumedAt);
+        await fleet.Pass(TimeSpan.FromSeconds(10));
+        await fleet.SetClockTo(resumedAt.AddMinutes(6));
+
+        var alert = (await fleet.OpenAlerts("node-offline"))[0];
+        Assert.InRange(alert.BeganAt, resumedAt, resumedAt.AddSeconds(10));
+    }
+
+    [Fact]
     public async Task A_calendar_that_cannot_be_read_is_a_warning()
     {
         await using var fleet = await InProcessFleet.Start();

@@ -11,10 +11,14 @@ public sealed record AlertTimers(IReadOnlyDictionary<string, DateTimeOffset> Sin
     public static readonly AlertTimers None = new(new Dictionary<string, DateTimeOffset>(), new Dictionary<string, ClusterId?>());
 
     /// <summary>Takes a search. The timers of a cluster that was not searched go on.</summary>
-    public AlertTimers After(AlertFindings findings, AlertChanges changes, IReadOnlySet<ClusterId> skipped)
+    /// <remarks>
+    /// A new timer starts when its search ends. If the clock jumps during a search, as when the server's VM resumes, every node looks
+    /// silent for a moment, and a timer from the search's start would count the whole jump.
+    /// </remarks>
+    public AlertTimers After(AlertFindings findings, IReadOnlySet<ClusterId> skipped, DateTimeOffset endedAt)
     {
-        var since = changes.Waiting.ToDictionary();
         var clusters = findings.Present.DistinctBy(alert => alert.Key).ToDictionary(alert => alert.Key, alert => alert.Cluster);
+        var since = clusters.Keys.ToDictionary(key => key, key => Since.GetValueOrDefault(key, endedAt));
         foreach (var (key, cluster) in Clusters)
         {
             if (cluster is { } id && skipped.Contains(id))

@@ -139,7 +139,7 @@ internal sealed partial class WatchGrain(
             }
         }
 
-        timers = timers.After(findings, next, search.Skipped);
+        timers = timers.After(findings, search.Skipped, clock.GetUtcNow());
         string[] taken = [.. failures.Where(failed => !search.Skipped.Contains(failed.Cluster)).Select(failed => failed.Id.Value)];
         if (taken is not [])
         {

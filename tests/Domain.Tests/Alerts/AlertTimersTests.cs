@@ -19,9 +19,6 @@ public sealed class AlertTimersTests
         Assert.Empty(Search(timers, minute: 3, [], skipped: [ClusterId.Parse("cfedcba9876543210")]).Since);
     }
 
-    private static AlertTimers Search(AlertTimers timers, int minute, Alert[] present, HashSet<ClusterId> skipped)
-    {
-        var findings = new AlertFindings(present, _ => false);
-        return timers.After(findings, AlertMachine.Step([], timers.Since, findings, [], Noon.AddMinutes(minute), () => "id"), skipped);
-    }
+    private static AlertTimers Search(AlertTimers timers, int minute, Alert[] present, HashSet<ClusterId> skipped) =>
+        timers.After(new(present, _ => false), skipped, Noon.AddMinutes(minute));
 }

@@ -50,6 +50,7 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
     private readonly SteppedClock clock = new(Noon);
     private readonly List<InProcessAgent> agents = [];
     private readonly ConcurrentQueue<Exception> failures = [];
+    private readonly CallInterruption interruption = new();
     private Activity activity = new();
     private string postgres = "";
     private string? guestJobsAtOnce;
@@ -159,6 +160,13 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
         await ConnectHosts();
     }
 
+    /// <summary>Jumps to a later time when a grain method is next called, so that its caller has read the clock before the jump.</summary>
+    public Task SetClockAtCall(string method, DateTimeOffset time)
+    {
+        interruption.Plan(method, () => clock.AdjustTime(time));
+        return Until(() => Task.FromResult(Now), now => now >= time, $"a call of {method}");
+    }
+
     /// <summary>Starts another silo over the same files: what was only in memory is gone.</summary>
     public async Task Restart(DateTimeOffset? offUntil = null, Action<string>? whileOff = null)
     {
@@ -263,6 +271,7 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
         builder.Services.AddSingleton<IIncomingGrainCallFilter>(activity);
         builder.Services.AddSingleton<IIncomingGrainCallFilter>(Failing);
         builder.Services.AddSingleton<IIncomingGrainCallFilter>(Reads);
+        builder.Services.AddSingleton<IIncomingGrainCallFilter>(interruption);
         builder.Services.AddSingleton<IOutgoingGrainCallFilter>(activity);
         silo = builder.Build();
         await silo.StartAsync().Within("the silo's start");
