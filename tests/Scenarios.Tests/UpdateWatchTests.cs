@@ -91,6 +91,23 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_host_of_a_servers_VM_with_its_own_agent_is_told_why_rollback_is_off()
+    {
+        const string Mac = "bc:24:11:00:00:82";
+        var vm = Guest("vm") with { Type = GuestType.Qemu, SmbiosUuid = $"{Guid.NewGuid()}" };
+        await fleet.AddCluster(1, vm);
+        await fleet.AddAgentInside(vm);
+        fleet.Agents[^1].Host.Says = report => report with { Host = report.Host! with { Macs = [Mac] } };
+        await Upgrade();
+        await fleet.Grains.Servers().Report(new(new("other", "server") { Macs = [Mac] }, "1", []));
+
+        await fleet.End(await fleet.Install($"{vm.Vmid}"));
+
+        var order = fleet.Done.Last(work => work.Job is ProtectGuest).Job.Protection!;
+        Assert.Equal((RollbackRule.Never, true), (order.Policy.Rollback, order.HoldsServer));
+    }
+
+    [Fact]
     public async Task A_person_accepts_a_guest_as_it_is()
     {
         await Break();

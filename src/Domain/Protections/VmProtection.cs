@@ -226,8 +226,13 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
 
     private OutboxEntry OnHost(OutboxEntry update, Job job, DateTimeOffset now, bool keepsEarlier = false)
     {
-        var (policy, owner) = update.Job.Protection!;
-        var order = new ProtectionOrder(policy with { Probes = null }, owner) { FromOutside = true, KeepsEarlier = keepsEarlier };
+        var inside = update.Job.Protection!;
+        var order = new ProtectionOrder(inside.Policy with { Probes = null }, inside.Owner)
+        {
+            FromOutside = true,
+            KeepsEarlier = keepsEarlier,
+            HoldsServer = inside.HoldsServer,
+        };
         var host = new OperationTarget(Cluster, Node, update.Operation.Name, Vmid, GuestType.Qemu, null, default);
         return host.Protect(job with { Protection = order }, now).From(update.Operation.Origin);
     }
