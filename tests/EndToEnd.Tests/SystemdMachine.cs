@@ -121,6 +121,9 @@ internal sealed class SystemdMachine : IAsyncDisposable
         Assert.True(await register.Exit() is 0, register.Log);
     }
 
+    /// <summary>Hides the MAC addresses that it shares with the server, which would never roll back a VM that it seems to run in.</summary>
+    public Task HideNetworkCards() => Succeed("mount -t tmpfs tmpfs /sys/class/net");
+
     /// <summary>Starts a shell command in it.</summary>
     public RunningProgram Start(string command) => new(Entry(command), new Dictionary<string, string>());
 

@@ -158,6 +158,7 @@ public sealed partial class InterruptedProtectionTests
         await machine.Install(new("shop", "1.0"));
         await machine.Publish(new("shop", "2.0") { PostInstall = "systemctl kill -s KILL shop" });
         await machine.Succeed("echo systemd-04 >/etc/hostname; hostname systemd-04");
+        await machine.HideNetworkCards();
         await machine.Register(lab.Server);
         await machine.Succeed("printf '\\nupdate_commands: true\\n' >>/etc/nannyagent/config.yml; systemctl enable --now shop nannyagent");
         var row = await lab.Server.Until(() => lab.Server.Get("/api/agents/systemd-04"), one => one["os"] is not null, "its report");

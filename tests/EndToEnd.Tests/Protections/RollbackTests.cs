@@ -241,6 +241,7 @@ public sealed class RollbackTests(ProtectionLab lab)
             "/etc/systemd/system/shop.service", "[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=default.target\n");
         await machine.Install(new("shop", "1.0"));
         await machine.Publish(new("shop", "2.0") { PostInstall = "systemctl kill -s KILL shop" });
+        await machine.HideNetworkCards();
         await machine.Register(lab.Server);
         await machine.Succeed("systemctl enable --now shop nannyagent");
         var row = await lab.Server.Until(() => lab.Server.Get("/api/agents/systemd-01"), one => one["os"] is not null, "its report");
