@@ -44,7 +44,10 @@ internal static class CampaignStream
 
                 // History is read after the page. So the round before may have sent this page's events, with an older status.
                 var isStatusOld = page.Campaign.Events > eventsOfLastStatus;
-                if ((told > 0 || isStatusOld || over || seen is 0) && campaign is not null)
+
+                // A client stops reading at a halt or an end, so a status must not overtake its events. Storing them starts the next round.
+                var isStatusEarly = page.Campaign.Id == id && page.Campaign.News.Any(unstored => unstored.Number > after);
+                if ((told > 0 || isStatusOld || over || seen is 0) && !isStatusEarly && campaign is not null)
                 {
                     eventsOfLastStatus = campaign.Events;
                     var state = JsonSerializer.Serialize(CampaignView.Of(cluster, campaign), Json);

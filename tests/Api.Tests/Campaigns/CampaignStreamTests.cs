@@ -12,42 +12,66 @@ namespace NannyOrleans.Api.Tests.Campaigns;
 
 public sealed class CampaignStreamTests
 {
+    private static readonly JobId Id = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9");
+    private static readonly CampaignEvent Halt = new(1, DateTimeOffset.UnixEpoch, null, null, "Halted.", null);
+    private static readonly CampaignState Running =
+        new() { Id = Id, Order = new(PatchMode.Apply, "admin"), Status = CampaignStatus.Running };
+
+    private static readonly CampaignState Halted =
+        Running with { Status = CampaignStatus.Halted, Reason = "The disk is full.", Events = 1 };
+
+    private static readonly CampaignState Aborted = Halted with { Status = CampaignStatus.Aborted, Reason = null };
+
     [Fact]
     public async Task A_status_is_sent_also_when_its_event_was_read_before_it()
     {
-        var id = JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9");
-        var running = new CampaignState { Id = id, Order = new(PatchMode.Apply, "admin"), Status = CampaignStatus.Running };
-        var halted = running with { Status = CampaignStatus.Halted, Reason = "The disk is full.", Events = 1 };
-        var aborted = halted with { Status = CampaignStatus.Aborted, Reason = null };
-        var grains = DispatchProxy.Create<IGrainFactory, PlayedGrains>();
-        ((PlayedGrains)grains).Pages = new([new(running, 1), new(halted, 2), new(halted, 2), new(aborted, 3)]);
-        using var body = new MemoryStream();
-        var http = new DefaultHttpContext { Response = { Body = body } };
+        var lines = await Follow(new(Running, 1, [Halt]), new(Halted, 2, [Halt]), new(Halted, 2, [Halt]), new(Aborted, 3, [Halt]));
 
-        await CampaignStream.Follow(ClusterId.Parse("c0123456789abcdef"), id, after: 0, grains, http);
-
-        var lines = Encoding.UTF8.GetString(body.ToArray()).Split('\n');
         Assert.Single(lines, line => line.Contains("The disk is full.", StringComparison.Ordinal));
     }
 
-    /// <summary>An orchestrator that gives these pages, and a history that has one event from the start.</summary>
+    [Fact]
+    public async Task A_status_waits_for_its_events_to_reach_the_history()
+    {
+        var lines = await Follow(new(Halted with { News = [Halt] }, 1, []), new(Halted, 2, [Halt]), new(Aborted, 3, [Halt]));
+
+        Assert.Equal(
+            ["event: event", "event: status", "event: end"], lines.Where(line => line.StartsWith("event: ", StringComparison.Ordinal)));
+    }
+
+    private static async Task<string[]> Follow(params Round[] rounds)
+    {
+        var grains = DispatchProxy.Create<IGrainFactory, PlayedGrains>();
+        ((PlayedGrains)grains).Rounds = rounds.AsEnumerable().GetEnumerator();
+        using var body = new MemoryStream();
+        var http = new DefaultHttpContext { Response = { Body = body } };
+
+        await CampaignStream.Follow(ClusterId.Parse("c0123456789abcdef"), Id, after: 0, grains, http);
+
+        return Encoding.UTF8.GetString(body.ToArray()).Split('\n');
+    }
+
+    /// <summary>What the orchestrator answers, and what the history has after that.</summary>
+    internal sealed record Round(CampaignState Campaign, long Version, CampaignEvent[] History);
+
+    /// <summary>An orchestrator and a history that play some rounds.</summary>
     [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
     internal class PlayedGrains : DispatchProxy
     {
-        public Queue<CampaignPage> Pages { get; set; } = [];
+        public IEnumerator<Round> Rounds { get; set; } = null!;
 
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
         {
             switch (targetMethod!.Name)
             {
                 case nameof(IClusterPatchOrchestrator.Watch):
-                    return Task.FromResult(Pages.Dequeue());
+                    Assert.True(Rounds.MoveNext(), "The stream has not ended.");
+                    return Task.FromResult(new CampaignPage(Rounds.Current.Campaign, Rounds.Current.Version));
                 case nameof(ICampaignsGrain.Events):
-                    var halt = new CampaignEvent(1, DateTimeOffset.UnixEpoch, null, null, "Halted.", null);
-                    return Task.FromResult<IReadOnlyList<CampaignEvent>>(args![1] is 0 ? [halt] : []);
+                    return Task.FromResult<IReadOnlyList<CampaignEvent>>(Rounds.Current.History[(int)args![1]!..]);
                 default:
                     var grain = (PlayedGrains)Create(targetMethod.ReturnType, typeof(PlayedGrains));
-                    grain.Pages = Pages;
+                    grain.Rounds = Rounds;
                     return grain;
             }
         }
