@@ -45,8 +45,9 @@ internal static class CampaignStream
                 // History is read after the page. So the round before may have sent this page's events, with an older status.
                 var isStatusOld = page.Campaign.Events > eventsOfLastStatus;
 
-                // A client stops reading at a halt or an end, so a status must not overtake its events. Storing them starts the next round.
-                var isStatusEarly = page.Campaign.Id == id && page.Campaign.News.Any(unstored => unstored.Number > after);
+                // A client stops reading at a halt or an end, so a status waits for its events. Writing them to the history starts the next
+                // round. If a whole wait passes without that, the status is sent alone.
+                var isStatusEarly = version != seen && page.Campaign.Id == id && page.Campaign.News.Any(news => news.Number > after);
                 if ((told > 0 || isStatusOld || over || seen is 0) && !isStatusEarly && campaign is not null)
                 {
                     eventsOfLastStatus = campaign.Events;

@@ -35,9 +35,20 @@ public sealed class CampaignStreamTests
     {
         var lines = await Follow(new(Halted with { News = [Halt] }, 1, []), new(Halted, 2, [Halt]), new(Aborted, 3, [Halt]));
 
-        Assert.Equal(
-            ["event: event", "event: status", "event: end"], lines.Where(line => line.StartsWith("event: ", StringComparison.Ordinal)));
+        Assert.Equal(["event: event", "event: status", "event: end"], ListTypes(lines));
     }
+
+    [Fact]
+    public async Task A_status_is_sent_without_its_events_when_the_history_stays_behind()
+    {
+        var stuck = new Round(Halted with { News = [Halt] }, 1, []);
+
+        var lines = await Follow(stuck, stuck, new(Aborted, 2, [Halt]));
+
+        Assert.Equal(["event: status", "event: event", "event: end"], ListTypes(lines));
+    }
+
+    private static string[] ListTypes(string[] lines) => [.. lines.Where(line => line.StartsWith("event: ", StringComparison.Ordinal))];
 
     private static async Task<string[]> Follow(params Round[] rounds)
     {
