@@ -121,7 +121,7 @@ internal sealed class SystemdMachine : IAsyncDisposable
         Assert.True(await register.Exit() is 0, register.Log);
     }
 
-    /// <summary>Hides the MAC addresses that it shares with the server, which would never roll back a VM that it seems to run in.</summary>
+    /// <summary>Hides the MAC addresses that this machine shares with the server, because the server never rolls back its own VM.</summary>
     public Task HideNetworkCards() => Succeed("mount -t tmpfs tmpfs /sys/class/net");
 
     /// <summary>Starts a shell command in it.</summary>

@@ -13,7 +13,7 @@ public sealed record AlertTimers(IReadOnlyDictionary<string, DateTimeOffset> Sin
     /// <summary>Takes a search. The timers of a cluster that was not searched go on.</summary>
     /// <remarks>
     /// A new timer starts when its search ends. If the clock jumps during a search, as when the server's VM resumes, every node looks
-    /// silent for a moment, and a timer from the search's start would count the whole jump.
+    /// offline for a moment, and a timer from the search's start would count the whole jump.
     /// </remarks>
     public AlertTimers After(AlertFindings findings, IReadOnlySet<ClusterId> skipped, DateTimeOffset endedAt)
     {
