@@ -42,9 +42,7 @@ public sealed class CampaignFaultTests
         await lab.Lab.Verb("reboot-as", "pve2", "never");
         await lab.Lab.Verb("ceph-starts", "pve1", "20", "osd"); // long after its agent has told of the boot
 
-        // Otherwise each host waits two minutes for its second health check.
-        var (status, _) = await lab.Server.Send(HttpMethod.Put, "/api/protections/default", new JsonObject { ["look_again_seconds"] = 1 });
-        Assert.InRange(status, 200, 201);
+        await lab.HurrySecondHealthChecks();
         var id = await lab.Start(new()
         {
             ["mode"] = "apply",

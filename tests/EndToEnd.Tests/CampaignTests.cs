@@ -16,6 +16,7 @@ public sealed class CampaignTests
         Cluster.NeedContainers();
         await using var lab = await CampaignLab.Up(Three);
         var (where, boots) = (await lab.Containers(), await lab.Boots());
+        await lab.HurrySecondHealthChecks();
         var id = await lab.Start(new() { ["mode"] = "apply", ["guests"] = "all", ["limits"] = new JsonObject { ["settle_seconds"] = 1 } });
         var campaign = await lab.Ends(id);
         Assert.True((string?)campaign["status"] is "completed", $"{campaign}\n{await lab.Timeline(id)}");
@@ -211,6 +212,13 @@ internal sealed class CampaignLab(DataDirectory directory, LabCluster lab, Serve
                 return campaign;
             }
         }
+    }
+
+    /// <summary>By default, each node waits two minutes for its second health check.</summary>
+    public async Task HurrySecondHealthChecks()
+    {
+        var (status, _) = await Server.Send(HttpMethod.Put, "/api/protections/default", new JsonObject { ["look_again_seconds"] = 1 });
+        Assert.InRange(status, 200, 201);
     }
 
     public async Task<Dictionary<string, string>> Boots()
