@@ -69,7 +69,7 @@ public sealed partial class NextReleaseTests
         string victim, OldContainer old, int held, string step, Func<Task<string>> start)
     {
         var pause = lab.State($"pause-{held}-{step}");
-        await (step is Installing ? old.Run("touch /hold") : File.WriteAllTextAsync(pause, ""));
+        await (step is Installing ? old.Run("mkdir /hold") : File.WriteAllTextAsync(pause, ""));
         var id = start();
         await id;
         await (step is Installing
@@ -77,7 +77,7 @@ public sealed partial class NextReleaseTests
             : lab.Server.Until(() => Task.FromResult(File.Exists($"{pause}.reached")), isThere => isThere, step));
         if (step is Installing && held != old.Vmid)
         {
-            await old.Run("rm /hold");
+            await old.Run("rmdir /hold");
         }
 
         await lab.KillAgent(isPowerCut: victim is "power");
@@ -86,7 +86,7 @@ public sealed partial class NextReleaseTests
         lab.Lab.StartAgent("pve1");
         if (step is Installing && victim is "agent")
         {
-            await lab.Lab.Inside(held, "rm", "/hold");
+            await lab.Lab.Inside(held, "rmdir", "/hold");
         }
 
         return await old.End(id);

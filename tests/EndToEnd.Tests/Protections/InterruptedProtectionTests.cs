@@ -39,7 +39,7 @@ public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
         await Kill(victim, async () =>
         {
             Array.ForEach(Directory.GetFiles(lab.State(""), "pause-*"), File.Delete);
-            await (victim is "power" ? Task.CompletedTask : lab.Lab.Inside(installing, "rm", "/hold"));
+            await (victim is "power" ? Task.CompletedTask : lab.Lab.Inside(installing, "rmdir", "/hold"));
         });
         foreach (var (row, vmid, id) in all)
         {
@@ -59,13 +59,15 @@ public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
     private async Task<(Row, int, Task<string>)> Hold(Row row, int vmid)
     {
         var (pause, isInside) = (lab.State($"pause-{vmid}-{row.Step}"), row.Step is "update" or "exec");
-        await (isInside ? lab.Lab.Inside(vmid, "touch", "/hold") : File.WriteAllTextAsync(pause, ""));
+
+        // A file that is written just before the snapshot counts as data and would forbid the rollback, so /hold is a directory.
+        await (isInside ? lab.Lab.Inside(vmid, "mkdir", "/hold") : File.WriteAllTextAsync(pause, ""));
         var id = lab.Start(vmid, row.Protection);
         await lab.Server.Until(async () => !isInside || (await lab.Lab.Inside(vmid, "ls", "/")).Contains("reached"), yes => yes, "dpkg");
         if (row.Step is "exec")
         {
             await File.WriteAllTextAsync(pause, "");
-            await lab.Lab.Inside(vmid, "rm", "/hold");
+            await lab.Lab.Inside(vmid, "rmdir", "/hold");
         }
 
         await lab.Server.Until(() => Task.FromResult(row.Step is "update" || File.Exists($"{pause}.reached")), yes => yes, row.Step);
