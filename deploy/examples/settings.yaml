@@ -65,4 +65,5 @@ targets:
 rules:
   - name: problems
     severity: warning
+    group_recoveries: true
     targets: [phone]

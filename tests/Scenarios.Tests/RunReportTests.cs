@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Schedules;
@@ -46,6 +47,29 @@ public sealed class RunReportTests : IAsyncLifetime
         Assert.Equal("Wednesday's updates failed on web, db", report.Title);
         Assert.Equal(["Failed web", "Failed db", "Updated dns"], report.Report!.Lines.Select(line => $"{line.Topic} {line.Machines}"));
         Assert.Equal(2, report.Alerts.Count);
+    }
+
+    [Fact]
+    public async Task Guests_that_failed_together_and_recover_on_different_days_send_one_recovery_also_across_a_crash()
+    {
+        var byDefault = new AlertSettings().Rules["problems"];
+        await fleet.Grains.Alerting().PutRule("problems", byDefault with { Kinds = ["patch-failed"], WaitSeconds = 0 });
+        var nightly = await fleet.Add(fleet.Nightly());
+        fleet.AtWork = _ => Task.FromResult(false);
+        await Play(nightly);
+        await AwaitMessages(1);
+
+        fleet.AtWork = work => Task.FromResult(work.Name is not "db");
+        await Play(nightly);
+        await SettleRecoveries(stillFailing: 1);
+        await fleet.Restart();
+        Assert.Single(Messages);
+
+        fleet.AtWork = _ => Task.FromResult(true);
+        await Play(nightly);
+        await SettleRecoveries(stillFailing: 0);
+
+        Assert.Equal("Resolved: Updates failed (3)", Assert.Single((await AwaitMessages(2)).Skip(1)).Title);
     }
 
     [Fact]
@@ -111,6 +135,13 @@ public sealed class RunReportTests : IAsyncLifetime
         var window = fleet.NextWindow(schedule);
         await fleet.SetClockTo(window.AddSeconds(-1));
         await fleet.Run(schedule, window);
+    }
+
+    private async Task SettleRecoveries(int stillFailing)
+    {
+        await fleet.OpenAlerts("patch-failed", stillFailing);
+        await fleet.SetClockTo(fleet.Now + AlertMachine.Quiet);
+        await fleet.Pass(TimeSpan.FromSeconds(30));
     }
 
     private Task<Message[]> AwaitMessages(int count) =>

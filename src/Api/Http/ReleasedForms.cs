@@ -46,6 +46,7 @@ internal static class ReleasedForms
             ["load_percent", "memory_percent", "disk_percent", "minutes", "security_days", "other_days", "backup_days"],
             ["exploited_days"],
         ],
+        ["NotificationRule"] = [["severity", "targets", "digest", "time_zone", "wait_seconds", "kinds", "clusters", "groups"]],
         ["GuestSettings"] =
         [
             ["guest_agent", "allow_commands", "ask_forges", "applications", "before", "after"], [], ["ask_registries"],

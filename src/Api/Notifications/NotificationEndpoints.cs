@@ -116,6 +116,7 @@ internal static class NotificationEndpoints
         var errors = new Dictionary<string, string[]>();
         var settings = await grains.Alerting().Get();
         var groups = await grains.ReadGroups();
+        body.KeepUnnamed(settings.Rules.GetValueOrDefault(name), notice);
         var rule = await errors.ReadRule(name, body.Value, settings, groups, grains, clock);
         if (errors.Count is 0 && settings.Targets.Count is 0)
         {

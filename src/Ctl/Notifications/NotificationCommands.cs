@@ -40,6 +40,8 @@ internal static class NotificationCommands
         fields.Text("--time-zone", "The time zone of the summary. Default: the server's.", "ZONE", nameof(NotificationRule.TimeZone));
         fields.Seconds("--wait", "How long similar alerts are collected for one message. Default: 30.",
             nameof(NotificationRule.WaitSeconds));
+        fields.Flag("--group-recoveries", "Send one recovery for updates that failed together. Add false to turn this off.",
+            meaning: true, nameof(NotificationRule.GroupRecoveries));
         var list = NamedThings.With(NamedThings.Plain("list", "List the rules.", ListRules), Listing.Option);
         var set = Rules.Set(fields, async (call, name, path, spec, _) =>
         {
@@ -75,6 +77,13 @@ internal static class NotificationCommands
     private static string WhenAsUnderstood(RuleView rule) =>
         rule.Understood is { } times ? $"as a digest: {times.Words} ({times.TimeZone})" : When(rule.Spec);
 
-    private static string When(NotificationRule rule) =>
-        rule.Digest is { } time ? $"as a digest, {time} {rule.TimeZone}".TrimEnd() : "at once";
+    private static string When(NotificationRule rule)
+    {
+        if (rule.Digest is { } time)
+        {
+            return $"as a digest, {time} {rule.TimeZone}".TrimEnd();
+        }
+
+        return rule.GroupRecoveries is true ? "at once, with grouped recoveries" : "at once";
+    }
 }

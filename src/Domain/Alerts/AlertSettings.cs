@@ -18,7 +18,7 @@ public sealed record AlertSettings
     /// <summary>Which messages go where. With these two, adding a target is all that is needed.</summary>
     public IReadOnlyDictionary<string, NotificationRule> Rules { get; init; } = new Dictionary<string, NotificationRule>
     {
-        ["problems"] = new() { Severity = AlertLevel.Warning },
+        ["problems"] = new() { Severity = AlertLevel.Warning, GroupRecoveries = true },
         ["weekly"] = new() { Digest = "Monday 08:00" },
     };
 

@@ -221,6 +221,12 @@ public sealed record Delivery
             .Where(gathering => gathering.Alerts is not []),
     ];
 
+    internal Delivery MoveToOutbox(Message message)
+    {
+        var sent = message.Alerts.ToHashSet();
+        return this with { Gathered = SelectGathered(alert => !sent.Contains(alert)), Outbox = [.. Outbox, message] };
+    }
+
     private Delivery FlushWithReports(DateTimeOffset now, Func<string> newId, IReadOnlyList<Alert> unsettled, NightReports reports)
     {
         // An alert whose end is here already must not be overtaken by it.

@@ -27,11 +27,7 @@ internal static class HaltMessages
             var message = CreateMessage(newId(), halt, related.Select(entry => entry.Alert));
             var sent = message.Alerts.ToHashSet();
             gathered.RemoveAll(entry => sent.Contains(entry.Alert));
-            delivery = delivery with
-            {
-                Gathered = delivery.SelectGathered(alert => !sent.Contains(alert)),
-                Outbox = [.. delivery.Outbox, message],
-            };
+            delivery = delivery.MoveToOutbox(message);
         }
 
         return delivery;

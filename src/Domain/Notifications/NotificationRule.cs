@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Schedules;
@@ -25,6 +26,13 @@ public sealed record NotificationRule : AlertSelector
 
     /// <summary>How long a message waits for more alerts of its kind, ten times that for failed updates; 30 without it.</summary>
     public int? WaitSeconds { get; init; }
+
+    /// <summary>
+    /// Whether updates that failed in the same night for the same reason get one recovery notification, which waits up to a week for the
+    /// last machine; <c>false</c> without it.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? GroupRecoveries { get; init; }
 
     /// <inheritdoc/>
     public override bool Matches(Alert alert) => base.Matches(alert) && (alert.Announced ?? alert.Severity) >= Severity.GetValueOrDefault();

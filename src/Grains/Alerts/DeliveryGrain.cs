@@ -178,13 +178,12 @@ internal sealed partial class DeliveryGrain(
         }
 
         var now = clock.GetUtcNow();
-
-        // In this order: an alert that is settled by now has its end among the notices.
-        var unsettled = State.Gathered is [] ? [] : await log.Unsettled();
-        var notices = await log.After(Math.Max(State.Cursor, target.From), Delivery.MostTogether);
+        var (unsettled, notices) = await ReadLog(Math.Max(State.Cursor, target.From));
         var gathered = State.Read(notices, [.. rules.Values]).Gathered.SelectMany(gathering => gathering.Alerts);
         var reports = await ReadReports([.. rules.Values.Where(rule => rule.Digest is null)], gathered, now);
-        await Store(state => state.Read(notices, [.. rules.Values]).Flush(now, NewId, unsettled, reports));
+        var recoveries = new RecoveryGroups([.. rules.Values], unsettled, now);
+        await Store(state =>
+            recoveries.Flush(state.Read(notices, [.. rules.Values]), NewId, others => others.Flush(now, NewId, unsettled, reports)));
         await Send(target);
         foreach (var (name, rule) in rules.Where(named => named.Value.Digest is not null))
         {
@@ -202,6 +201,22 @@ internal sealed partial class DeliveryGrain(
                 await Store(state => state with { Digests = digests, Outbox = [.. state.Outbox, .. digest] });
             }
         }
+    }
+
+    private async Task<(IReadOnlyList<Alert> Unsettled, IReadOnlyList<Notice> Notices)> ReadLog(long cursor)
+    {
+        if (State.Gathered is [])
+        {
+            var notices = await log.After(cursor, Delivery.MostTogether);
+            if (!notices.Any(notice => RecoveryGroups.MayWait(notice.Alert)))
+            {
+                return ([], notices);
+            }
+        }
+
+        // In this order: an alert that is settled by now has its end among the notices.
+        var unsettled = await log.Unsettled();
+        return (unsettled, await log.After(cursor, Delivery.MostTogether));
     }
 
     // A schedule that can't be read must not hold back any alert.

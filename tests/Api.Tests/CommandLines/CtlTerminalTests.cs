@@ -51,6 +51,8 @@ public sealed partial class CtlTerminalTests
         Assert.Contains("did not reach hook", await Run(fleet, 1, "notification target test hook"));
         world.Mend();
         Assert.Contains("errors go to hook, at once", await Run(fleet, 0, "notification rule set bad --severity error --target hook"));
+        Assert.Contains("with grouped recoveries", await Run(fleet, 0, "notification rule set bad --group-recoveries"));
+        Assert.DoesNotContain("grouped", await Run(fleet, 0, "notification rule set bad --group-recoveries false"));
         Assert.StartsWith("--target: ", await Run(fleet, 2, "notification rule set bad --target nowhere"));
     }
 

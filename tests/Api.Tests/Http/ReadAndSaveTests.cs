@@ -174,6 +174,7 @@ public sealed class ReadAndSaveTests(SharedServer shared)
     [InlineData("protection")]
     [InlineData("guest settings")]
     [InlineData("limit")]
+    [InlineData("rule")]
     public async Task A_later_field_is_removed_by_null_and_by_a_program_that_sends_back_all_the_rest(string name)
     {
         var known = Cases[name];

@@ -153,6 +153,7 @@ internal static class LimitsPage
             new("Targets, rules, mutes and limits, each", "AlertSettings.MaxCount"),
             new("Alerts in one message", "Delivery.MostTogether"),
             new("Time for which a message collects similar alerts, by default", "NotificationRule.UsualWaitSeconds", "seconds"),
+            new("The longest wait of a grouped recovery", "RecoveryGroups.LongestWait"),
             new("The longest pause between two tries to send", "RetryPauses.Longest"),
         ],
         ["People and tokens"] =

@@ -49,7 +49,8 @@ internal static class AlertWords
         var which = List(" of the kinds ", rule.Kinds) + List(" of ", rule.Clusters) + List(" in ", rule.Groups);
         var where = List(string.Empty, rule.Targets) ?? "all targets";
         var when = rule.Digest is null ? " at once" : $" in a digest with updates and compliance: {rule.Digest}";
-        return $"{what}{which} go to {where}{when}.";
+        var recoveries = rule is { Digest: null, GroupRecoveries: true } ? ", with grouped recoveries" : string.Empty;
+        return $"{what}{which} go to {where}{when}{recoveries}.";
     }
 
     /// <summary>A name that is not taken, so that nobody has to think of one.</summary>
