@@ -183,6 +183,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await Begin(3, """services: {web: {image: "127.0.0.1:5000/shop:1", network_mode: none, restart: always}}""",
             "docker compose up -d");
         await Push("two", "sleep 1; exit 1");
+        await lab.LetFilesAge();
 
         await Run("apply", "rolled-back");
 
@@ -207,6 +208,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await Begin(6, Site, "docker compose up -d");
         await lab.Put($"{vmid}", """{"tries":5}""");
         await Push("two");
+        await lab.LetFilesAge();
 
         var ended = await Run("apply", "rolled-back");
 
@@ -221,6 +223,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     {
         await Begin(4, Shop, "docker compose up -d");
         await lab.Break(vmid, BreakRunc);
+        await lab.LetFilesAge();
 
         var ended = await lab.Ends(lab.Start(vmid), "rolled-back");
 

@@ -218,6 +218,13 @@ public sealed class ProtectionLab : IAsyncLifetime
     internal Task<string> Start(int vmid, string protection = "{}") =>
         Server.StartPatch(new() { ["agent_id"] = $"{vmid}", ["mode"] = "apply", ["protection"] = JsonNode.Parse(protection) });
 
+    /// <summary>Waits until a test's files are too old to forbid a rollback, whose search starts 2 s before the snapshot.</summary>
+    internal Task LetFilesAge()
+    {
+        var oldEnough = DateTimeOffset.UtcNow.AddSeconds(3); // the snapshot's time is rounded down
+        return Server.Until(() => Task.FromResult(DateTimeOffset.UtcNow), now => now > oldEnough, "the files to age");
+    }
+
     /// <summary>Waits for an update's end, which must have this failure, or none.</summary>
     internal async Task<JsonNode> Ends(Task<string> id, string? code)
     {
