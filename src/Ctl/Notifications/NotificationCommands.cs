@@ -40,7 +40,8 @@ internal static class NotificationCommands
         fields.Text("--time-zone", "The time zone of the summary. Default: the server's.", "ZONE", nameof(NotificationRule.TimeZone));
         fields.Seconds("--wait", "How long similar alerts are collected for one message. Default: 30.",
             nameof(NotificationRule.WaitSeconds));
-        fields.Flag("--group-recoveries", "Send one recovery for updates that failed together. Add false to turn this off.",
+        fields.Flag("--group-recoveries",
+            "Send one recovery notification for updates that failed together. To turn it off: --group-recoveries false.",
             meaning: true, nameof(NotificationRule.GroupRecoveries));
         var list = NamedThings.With(NamedThings.Plain("list", "List the rules.", ListRules), Listing.Option);
         var set = Rules.Set(fields, async (call, name, path, spec, _) =>

@@ -13,7 +13,7 @@ public sealed record Delivery
     /// <summary>The most alerts in one message, and the most notices read at once.</summary>
     public const int MostTogether = 500;
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(30);
+    internal static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan InternalErrorLasts = TimeSpan.FromHours(1);
 
     /// <summary>The last notice that was read.</summary>
@@ -340,6 +340,7 @@ public sealed record Gathering(DateTimeOffset Since, DateTimeOffset Due, IReadOn
         }
 
         var first = Alerts[0];
-        return first.Kind == alert.Kind && first.Code == alert.Code && first.EndedAt.HasValue == alert.EndedAt.HasValue;
+        return first.Kind == alert.Kind && first.Code == alert.Code && first.EndedAt.HasValue == alert.EndedAt.HasValue
+            && !RecoveryGroups.AreSeparate(first, alert);
     }
 }

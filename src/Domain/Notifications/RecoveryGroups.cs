@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Notifications;
 
@@ -12,7 +13,7 @@ namespace NannyOrleans.Domain.Notifications;
 public sealed class RecoveryGroups(IReadOnlyList<NotificationRule> rules, IReadOnlyList<Alert> unsettled, DateTimeOffset now)
 {
     /// <summary>No recovery waits longer. By then, a weekly schedule has retried the other machines.</summary>
-    public static readonly TimeSpan LongestWait = TimeSpan.FromDays(7);
+    public static readonly TimeSpan LongestWait = TimeSpan.FromDays(8);
 
     private static readonly TimeSpan SameNight = TimeSpan.FromHours(8);
 
@@ -26,6 +27,7 @@ public sealed class RecoveryGroups(IReadOnlyList<NotificationRule> rules, IReadO
         var unsentIds = beginnings.Select(alert => alert.Id).ToHashSet();
         var unsentKeys = beginnings.Select(alert => alert.Key).ToHashSet();
         var outstanding = unsettled.Where(alert => AlertMachine.AnnouncesEnd(alert) && IsGrouped(alert)).ToLookup(alert => alert.Code);
+        var down = unsettled.Where(alert => alert is { IsOutage: true, EndedAt: null }).Select(alert => alert.Machine).ToHashSet();
         var held = new HashSet<Alert>();
         foreach (var group in delivery.SelectGathered(alert => MayWait(alert) && IsGrouped(alert) && !unsentIds.Contains(alert.Id)))
         {
@@ -36,7 +38,9 @@ public sealed class RecoveryGroups(IReadOnlyList<NotificationRule> rules, IReadO
             }
             else if (now - group.Since < LongestWait && group.Alerts.Count < Delivery.MostTogether)
             {
-                held.UnionWith(group.Alerts.Where(alert => outstanding[alert.Code].Any(other => IsSameNight(alert, other))));
+                // A late "Resolved" must not name a machine that has gone down in the meantime.
+                var isAnyDown = group.Alerts.Any(alert => down.Contains(alert.Machine));
+                held.UnionWith(group.Alerts.Where(alert => isAnyDown || outstanding[alert.Code].Any(other => IsSameNight(alert, other))));
             }
         }
 
@@ -50,7 +54,13 @@ public sealed class RecoveryGroups(IReadOnlyList<NotificationRule> rules, IReadO
         return flushed with { Gathered = [.. delivery.SelectGathered(held.Contains), .. flushed.Gathered] };
     }
 
-    private static bool IsFailedUpdate(Alert alert) => alert is { Kind: AlertKind.PatchFailed, IsOutage: false };
+    /// <summary>True if two recoveries neither failed nor ended together, so that the later one must not share the other's wait.</summary>
+    internal static bool AreSeparate(Alert earlier, Alert later) =>
+        MayWait(later) && !IsSameNight(earlier, later) && later.EndedAt - earlier.EndedAt > Delivery.LongestWait;
+
+    // The code of a rollback or revert says nothing about its cause.
+    private static bool IsFailedUpdate(Alert alert) =>
+        alert is { Kind: AlertKind.PatchFailed, IsOutage: false } && !JobCode.IsUndone(alert.Code);
 
     private static bool IsSameNight(Alert alert, Alert other) => (alert.BeganAt - other.BeganAt).Duration() <= SameNight;
 

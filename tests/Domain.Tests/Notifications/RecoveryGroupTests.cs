@@ -12,7 +12,7 @@ public sealed class RecoveryGroupTests
 
     private static readonly Dictionary<string, Alert> Unrelated = new()
     {
-        ["another reason"] = Db with { Code = JobCode.Reverted },
+        ["another reason"] = Db with { Code = JobCode.Timeout },
         ["another night"] = Db with { BeganAt = Db.BeganAt.AddDays(-1) },
         ["muted"] = Db with { Muted = "known" },
         ["never announced"] = Db with { Announced = null },
@@ -41,12 +41,12 @@ public sealed class RecoveryGroupTests
     }
 
     [Fact]
-    public void A_recovery_waits_no_longer_than_a_week()
+    public void A_recovery_waits_no_longer_than_eight_days()
     {
         Read(End(Web));
 
-        Assert.Empty(Flush(TimeSpan.FromDays(6.9), Db));
-        Assert.Equal([[End(Web)]], Flush(TimeSpan.FromDays(7), Db));
+        Assert.Empty(Flush(TimeSpan.FromDays(7.9), Db));
+        Assert.Equal([[End(Web)]], Flush(TimeSpan.FromDays(8), Db));
     }
 
     [Fact]
@@ -78,11 +78,35 @@ public sealed class RecoveryGroupTests
     }
 
     [Fact]
-    public void The_end_of_an_outage_does_not_wait()
+    public void A_group_waits_while_one_of_its_machines_is_down()
     {
-        Read(End(Web with { Code = JobCode.ProbeFailed }));
+        var outage = Web with { Id = "outage", Key = "outage", Code = JobCode.ProbeFailed };
+        Read(End(Web), End(Db));
 
-        Assert.Single(Flush(TimeSpan.FromMinutes(1), Db with { Code = JobCode.ProbeFailed }));
+        Assert.Empty(Flush(TimeSpan.FromDays(1), outage));
+        Assert.Equal([[End(Web), End(Db)]], Flush(TimeSpan.FromDays(2)));
+    }
+
+    [Fact]
+    public void A_later_incident_has_its_own_deadline()
+    {
+        var mail = CreateFailure("mail") with { BeganAt = Some.Noon.AddDays(5) };
+        var recovery = End(mail) with { EndedAt = Some.Noon.AddDays(6) };
+        Read(End(Web));
+        delivery = delivery.Read([new(2, Some.Noon.AddDays(6), recovery)], rules);
+
+        Assert.Equal([[End(Web)]], Flush(TimeSpan.FromDays(8), Db, CreateFailure("dns") with { BeganAt = mail.BeganAt }));
+    }
+
+    [Theory]
+    [InlineData(JobCode.ProbeFailed)]
+    [InlineData(JobCode.RolledBack)]
+    [InlineData(JobCode.Reverted)]
+    public void The_end_of_an_outage_or_a_rollback_does_not_wait(string code)
+    {
+        Read(End(Web with { Code = code }));
+
+        Assert.Single(Flush(TimeSpan.FromMinutes(1), Db with { Code = code }));
     }
 
     [Fact]
@@ -105,6 +129,7 @@ public sealed class RecoveryGroupTests
     private static Alert CreateFailure(string machine) => new(AlertKind.PatchFailed, AlertLevel.Error, machine, $"{machine} failed", "/")
     {
         Id = machine,
+        Machine = machine,
         Code = "no-space",
         Groups = ["home"],
         BeganAt = Some.Noon.AddDays(-1),
