@@ -8,7 +8,7 @@ not_data='/proc /sys /dev /run /tmp /var/tmp /var/log /var/cache /var/backups /v
 /var/lib/nanny-* /var/lib/nannyagent* /var/lib/dpkg /var/lib/apt /var/lib/ucf /var/lib/rpm /var/lib/dnf /var/lib/zypp /var/lib/pacman
 /var/lib/PackageKit /var/lib/alternatives /var/lib/command-not-found /var/lib/update-notifier /var/lib/ubuntu-advantage
 /var/lib/systemd /var/lib/private/systemd /var/lib/dhcp/dhclient* /var/lib/dhcpcd /var/lib/NetworkManager /var/lib/chrony
-/var/lib/logrotate /var/lib/sudo
+/var/lib/logrotate /var/lib/sudo /var/lib/dovecot/instances /root/.profile
 /var/lib/pam /var/lib/shells.state /var/lib/python /var/lib/man-db /var/lib/*locate /var/lib/xml-core /var/lib/sgml-base
 /var/lib/dictionaries-common /var/lib/initramfs-tools /var/lib/grub /var/lib/dkms /var/lib/apache2 /var/lib/nginx /var/lib/php
 /var/lib/unbound/root.* /var/lib/fail2ban /var/lib/postfix /var/spool/postfix/etc /var/spool/postfix/lib /var/spool/postfix/usr

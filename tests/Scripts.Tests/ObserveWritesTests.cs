@@ -16,6 +16,8 @@ public sealed class ObserveWritesTests
         machine.Write("/var/log/web/access.log", "GET /");
         machine.Write("/var/lib/web/cache/page", "cached");
         machine.Write("/opt/web/error.log", "oops");
+        machine.Write("/root/.profile", "# base-files replaces this in a release upgrade");
+        machine.Write("/var/lib/dovecot/instances", "rewritten at each start");
         Assert.Equal("", await Run(machine, "list_written_files /tmp/mark"));
 
         machine.Write("/var/mail/owner", "a letter");
