@@ -97,7 +97,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await lab.Put($"{vmid}", """{"revert":true}""");
         await Push("bad", "echo migrated >/data/orders");
 
-        var message = $"{(await Run("apply", "unhealthy"))["failure"]!["message"]}";
+        var message = $"{(await Run("apply", "probe-failed"))["failure"]!["message"]}";
 
         Assert.Contains("may have migrated data", message);
         Assert.Contains("a rollback would discard", message);

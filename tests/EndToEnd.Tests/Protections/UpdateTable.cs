@@ -192,12 +192,11 @@ internal static class UpdateTable
         {
             Protection = """{"tries":1}""",
         },
-        new("PostgreSQL gets a broken configuration", RolledBack, """
+
+        // PostgreSQL writes to its data files when it stops, which forbids an automatic rollback.
+        new("PostgreSQL gets a broken configuration", Reported, """
             real postgresql 5432; update tuning 'echo x=y >/etc/postgresql/17/main/conf.d/x.conf; systemctl restart postgresql@17-main; :'
-            """)
-        {
-            Works = Database,
-        },
+            """),
         new("ssh gets a broken configuration", RolledBack, "await answers 22; update hardening 'echo x >/etc/ssh/sshd_config.d/x.conf; systemctl restart ssh; :'")
         {
             Works = "answers 22",
