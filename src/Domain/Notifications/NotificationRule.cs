@@ -28,8 +28,8 @@ public sealed record NotificationRule : AlertSelector
     public int? WaitSeconds { get; init; }
 
     /// <summary>
-    /// Whether updates that failed in the same night with the same error get one recovery notification, which waits up to eight days for
-    /// the last machine; <c>false</c> without it.
+    /// Whether updates that failed together get one recovery notification, which waits up to eight days for the last machine. It is off
+    /// for a new rule, and keeps its value if a request omits it.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? GroupRecoveries { get; init; }
