@@ -54,7 +54,7 @@ internal static class CheckCase
         await ProgramCosts.Compare(
             server, host, 1, () => Shell.Run(Publish, host, repository), () => ours.Check([Guest]), () => others.InEach([Guest], Bare));
         Figures.Ceiling("patch-check-nothing-new-over-bare", same, "x", 1);
-        Figures.Ceiling("patch-check-new-list-over-bare", changed, "x", 1.42);
+        Figures.Ceiling("patch-check-new-list-over-bare", changed, "x", 1.33);
 
         Task<double> Ratio(string what, Func<Task> prepare) =>
             Pairs.Ratio(what, Rounds, prepare, () => ours.Check([Guest]), () => others.InEach([Guest], Bare));

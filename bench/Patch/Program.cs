@@ -97,7 +97,7 @@ static async Task BesideBare(BenchServer server, LabHost host, Guests guests, Ou
     var ratio = await Pairs.Ratio(
         $"{size} containers", Setting("PATCH_PAIRS", 7), () => guests.Reset(size, waits: false),
         () => Patch(ours.Patch), () => Patch(all.Bare));
-    Figures.Ceiling($"patch-{size}-cpu-ours-over-bare", ratio, "x", 1.31);
+    Figures.Ceiling($"patch-{size}-cpu-ours-over-bare", ratio, "x", 1.15);
     await ProgramCosts.Compare(server, host, size, () => guests.Reset(size, waits: false), () => ours.Patch(ids), () => all.Bare(ids));
 
     async Task Patch(Func<int[], Task> way)
