@@ -40,8 +40,14 @@ internal sealed class BoundedReads(TimeSpan limit, string suspicion = "pmxcfs ha
         {
             return await done.Task.WaitAsync(limit, cancellationToken);
         }
-        catch (TimeoutException) when (!done.Task.IsCompleted)
+        catch (TimeoutException)
         {
+            // The read finished just after the limit, or the exception is its own.
+            if (done.Task.IsCompleted)
+            {
+                return await done.Task;
+            }
+
             stuck = new(what, done.Task);
             throw new UnreadableException($"{what} did not answer within {limit.TotalSeconds:0.#} s; {suspicion}");
         }
