@@ -35,16 +35,17 @@ internal static class ConfigEndpoints
     }
 
     internal static async Task<Results<Ok<ConfigExport>, ValidationProblem>> Export(
-        [Description("The version of the document's form: 1, which is the default, or 2.")] string? version,
+        [Description("The version of the document's form: 1, which is the default, 2 or 3.")] string? version,
         Requester who, HttpContext http)
     {
-        if (version is not (null or "1" or "2"))
+        var number = Planning.ReadVersion(version ?? "1");
+        if (number is 0)
         {
-            return Problems.Invalid(new Dictionary<string, string[]> { ["version"] = ["It must be 1 or 2."] });
+            return Problems.Invalid(new Dictionary<string, string[]> { ["version"] = [$"It must be from 1 to {Planning.Version}."] });
         }
 
         var draft = await Draft.Read(who, http);
-        draft.Version = version is "2" ? 2 : 1;
+        draft.Version = number;
         var document = new JsonObject { ["version"] = draft.Version };
         var leftOut = new List<string>();
         foreach (var section in Planning.SectionsOf(draft))

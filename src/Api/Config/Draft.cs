@@ -40,6 +40,9 @@ internal sealed class Draft(Requester who, HttpContext http, Stores stored, Flee
     /// <summary>The version of the document's form. One that names none has the first.</summary>
     public int Version { get; set; } = 1;
 
+    /// <summary>The settings that the document could have known.</summary>
+    public FileAge File { get; set; } = new([], Planning.Version);
+
     /// <summary>What is stored.</summary>
     public Stores Stored { get; } = stored;
 

@@ -53,9 +53,10 @@ internal sealed class GuestSettingsSection(Draft draft) : ScopeSection(draft)
 
     public override Step? Remove(Thing thing, Entry errors)
     {
-        Planned = Planned.WithGuestSettings(thing.Key, null).Value!;
-        var step = Removal(thing, "delete-guest-settings", () => Grain().SetGuestSettings(thing.Key, new()));
-        return step with { AuditDetail = Changes(thing.Key, new()) };
+        var (removed, kept) = SplitPruned<GuestSettings>(thing);
+        Planned = Planned.WithGuestSettings(thing.Key, kept).Value!;
+        var step = Removal(removed, "delete-guest-settings", () => Grain().SetGuestSettings(thing.Key, kept ?? new()));
+        return step with { AuditDetail = Changes(thing.Key, kept ?? new()) };
     }
 
     protected override Task<string?> ScopeOf(Entry entry, string machine)

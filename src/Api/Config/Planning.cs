@@ -4,19 +4,21 @@ using NannyOrleans.Api.Settings;
 using NannyOrleans.Contracts.Config;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Config;
 
 /// <summary>Judges a whole document against a <see cref="Draft"/>, and lists the writes that it needs. Stores nothing.</summary>
 internal sealed class Planning
 {
-    /// <summary>The newest version of the document's form. <see cref="FileEnds"/> has what it has changed.</summary>
-    public const int Version = 2;
+    /// <summary>The newest version of the document's form. See <see cref="FileEnds"/> and <see cref="FileAge"/>.</summary>
+    public const int Version = 3;
 
     /// <summary>The most entries of one document: more than all sections together may have.</summary>
     public const int MostEntries = 5000;
 
     private const int MostGaps = 10;
+    private const int MostLeftAlone = 10;
 
     // What holds an update back is stored before the schedules that start one. Removals come last, in the opposite order.
     private static readonly string[] WritingOrder =
@@ -28,6 +30,7 @@ internal sealed class Planning
     private readonly List<Step> removals = [];
     private readonly List<string> removedIds = [];
     private readonly List<ConfigThing> kept = [];
+    private readonly List<string> leftAlone = [];
     private readonly HashSet<string> limitsSaid = [];
     private readonly Draft draft;
     private readonly Shapes shapes;
@@ -49,6 +52,9 @@ internal sealed class Planning
         new GuestSettingsSection(draft), new HoldSection(draft), new LimitSection(draft), new TargetSection(draft), new RuleSection(draft),
         new AdvisorySection(draft), new AcceptedRiskSection(draft), new PolicySection(draft),
     ];
+
+    /// <summary>Reads a version; 0 when this server doesn't have it.</summary>
+    public static int ReadVersion(string text) => Enumerable.Range(1, Version).FirstOrDefault(known => $"{known}" == text);
 
     public static async Task<Planning> Of(ConfigRequest request, Draft draft)
     {
@@ -78,6 +84,7 @@ internal sealed class Planning
             return;
         }
 
+        draft.File = new(document, draft.Version);
         var others = new Stack<(Section Section, Thing[] Things)>();
         foreach (var section in sections)
         {
@@ -104,7 +111,9 @@ internal sealed class Planning
         {
             foreach (var (section, things) in others)
             {
-                Remove(section, things);
+                var newer = things.Where(section.IsNewerThanFile).ToArray();
+                leftAlone.AddRange(newer.Select(thing => $"the {section.Kind} {thing.Name}"));
+                Remove(section, [.. things.Except(newer)]);
             }
         }
         else
@@ -119,6 +128,7 @@ internal sealed class Planning
         {
             await CountReach(sections);
             await WarnOfGaps();
+            WarnOfAge();
         }
     }
 
@@ -126,7 +136,7 @@ internal sealed class Planning
     {
         if (document["version"] is { } version)
         {
-            draft.Version = Enumerable.Range(1, Version).FirstOrDefault(known => $"{known}" == version.ToString());
+            draft.Version = ReadVersion(version.ToString());
         }
 
         if (draft.Version is 0)
@@ -189,6 +199,7 @@ internal sealed class Planning
         foreach (var twins in entries.Where(entry => entry.Key is not null).GroupBy(entry => entry.Key))
         {
             pending.Add(twins.First());
+            KeepUnknown(section, twins.First(), stored);
             foreach (var twin in twins.Skip(1))
             {
                 twin.Errors[Entry.Whole] = [$"This {section.Kind} is in the file twice. Remove one of the two."];
@@ -212,6 +223,26 @@ internal sealed class Planning
         }
 
         entries.ForEach(Report);
+    }
+
+    private void KeepUnknown(Section section, Entry entry, Dictionary<string, Thing> stored)
+    {
+        if (stored.TryGetValue(entry.Key!, out var thing))
+        {
+            var fields = draft.File.KeepUnknown(
+                section.Name, thing.Fields, entry.Fields, field => shapes.Empty.Contains($"{entry.Path}/{field.Replace('.', '/')}"));
+            leftAlone.AddRange(fields.Select(field => $"{field} of the {section.Kind} {thing.Name}"));
+        }
+    }
+
+    private void WarnOfAge()
+    {
+        if (leftAlone.Count > 0)
+        {
+            var message = $"These settings are newer than the file and are kept: {Wording.FirstOf(leftAlone, MostLeftAlone)}. "
+                + $"To manage them in the file, export it again, or write 'version: {Version}' at its top.";
+            warnings.Add(new(string.Empty, message));
+        }
     }
 
     // With the stand-ins, an entry keeps only the errors of its own, and a circle is named as one. The document stays refused.

@@ -48,13 +48,14 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
 
     public override Step? Remove(Thing thing, Entry errors)
     {
-        if (!errors.Passes(Planned.JudgeProtection(thing.Key, null, Who, errors.Errors), out var next))
+        var (removed, kept) = SplitPruned<Protection>(thing);
+        if (!errors.Passes(Planned.JudgeProtection(thing.Key, kept, Who, errors.Errors), out var next))
         {
             return null;
         }
 
         Planned = next;
-        return Removal(thing, "delete-protection", () => Grain().Protect(thing.Key, null)).WithDigests(thing, after: null);
+        return Removal(removed, "delete-protection", () => Grain().Protect(thing.Key, kept)).WithDigests(removed, after: null);
     }
 
     // A protection names one wrong field at a time.

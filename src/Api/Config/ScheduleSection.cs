@@ -3,8 +3,6 @@ using System.Text.Json.Nodes;
 using NannyOrleans.Api.Patches;
 using NannyOrleans.Api.Schedules;
 using NannyOrleans.Contracts.Campaigns;
-using NannyOrleans.Contracts.Patches;
-using NannyOrleans.Contracts.Reboots;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Schedules;
@@ -58,23 +56,11 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
         var fields = base.Read(shapes, entry, path);
         if (fields?["options"] is JsonObject options)
         {
-            var request = fields["action"]?.ToString() switch
+            var errors = new Dictionary<string, string[]>();
+            var action = CampaignRequest.Choice<ScheduleAction>(errors, "action", fields["action"]?.ToString(), usual: null);
+            if (errors.Count is 0)
             {
-                "campaign" => typeof(CampaignRequest),
-                "reboot" => typeof(RebootRequest),
-                "check" or "patch-guests" or "patch-machines" => typeof(PatchRequest),
-                _ => null,
-            };
-            if (request is not null)
-            {
-                var known = Shapes.Of(request);
-                known[ExploitedFixes.Option] = typeof(bool?);
-                if (request == typeof(RebootRequest))
-                {
-                    known[OldCodeRestarts.Option] = typeof(bool?);
-                }
-
-                fields["options"] = shapes.Read(options, known, $"{path}/options");
+                fields["options"] = shapes.Read(options, ScheduledCall.ListOptions(action), $"{path}/options");
             }
         }
 
@@ -162,6 +148,8 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
             Planned = Planned with { Schedules = [.. Planned.Schedules, standIn] };
         }
     }
+
+    public override bool IsNewerThanFile(Thing thing) => !Draft.File.HasNightlySchedules && Draft.Stored.Book.Find(thing.Key)!.IsNightly;
 
     public override Step? Remove(Thing thing, Entry errors)
     {
@@ -262,6 +250,7 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
         var errors = new Dictionary<string, string[]>();
         var bare = schedule with { Patch = new(PatchMode.DryRun, [], string.Empty), Campaign = null, RestartReason = null };
         var read = ScheduledCall.Read(errors, options.Deserialize<Dictionary<string, JsonElement>>()!, Sources, bare);
-        return errors.Count > 0 ? null : JsonSerializer.Serialize(new { read.Patch, read.Campaign, read.RestartReason });
+        var switches = ScheduleSwitch.All.Select(option => option.IsOffered ? option.Read(read) : option.Read(read) is true);
+        return errors.Count > 0 ? null : JsonSerializer.Serialize(new { read.Patch, read.Campaign, read.RestartReason, switches });
     }
 }

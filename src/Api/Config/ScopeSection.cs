@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Groups;
@@ -39,6 +40,22 @@ internal abstract class ScopeSection(Draft draft) : Section(draft)
         }
     }
 
+    public override bool IsNewerThanFile(Thing thing)
+    {
+        var unknown = FindUnknown(thing);
+        var settings = thing.Fields.Select(field => field.Key).Except(["scope", "machine", "cluster"]);
+        return unknown.Count > 0 && settings.All(unknown.ContainsKey);
+    }
+
+    /// <summary>Splits a pruned scope into what is removed, and the settings that stay because the file is too old to know them.</summary>
+    protected (Thing Removed, T? Kept) SplitPruned<T>(Thing thing)
+        where T : class
+    {
+        var unknown = FindUnknown(thing);
+        var removed = thing with { Fields = thing.Fields.DeepClone().AsObject().Without(unknown) };
+        return (removed, unknown.Count > 0 ? unknown.Deserialize<T>(Fields.Json) : null);
+    }
+
     /// <summary>The scope of an entry's machine; null when an error says why it has none.</summary>
     protected abstract Task<string?> ScopeOf(Entry entry, string machine);
 
@@ -55,6 +72,18 @@ internal abstract class ScopeSection(Draft draft) : Section(draft)
         var target = Draft.Names.WithId(scope);
         var machine = Draft.Names.Machine(target?.Machine?.Vm is null ? target : null, scope);
         return new(scope, Thing.MachineOf(machine), Fields.Of(machine, settings));
+    }
+
+    // A group that is pruned takes all its settings with it.
+    private JsonObject FindUnknown(Thing thing)
+    {
+        var unknown = new JsonObject();
+        if (ProtectionScopes.GroupOf(thing.Key) is not { } group || Draft.File.HasGroup(group))
+        {
+            Draft.File.KeepUnknown(Name, thing.Fields, unknown);
+        }
+
+        return unknown;
     }
 
     private bool IsOfGroup(string? scope) => Planned.Groups.Any(group => ProtectionScopes.Group + group.Name == scope);

@@ -86,6 +86,9 @@ internal abstract class Section(Draft draft)
     {
     }
 
+    /// <summary>True when the file is too old to have such a thing at all, so that pruning leaves it alone.</summary>
+    public virtual bool IsNewerThanFile(Thing thing) => !draft.File.Knows(Name);
+
     /// <summary>Judges the removal of a thing, and takes it out of the draft.</summary>
     /// <param name="thing">The thing.</param>
     /// <param name="errors">Takes the errors.</param>

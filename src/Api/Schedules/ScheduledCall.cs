@@ -14,8 +14,28 @@ namespace NannyOrleans.Api.Schedules;
 /// <summary>Reads a schedule's options as the request of the call that it makes, so that both always take the same.</summary>
 internal static class ScheduledCall
 {
-    private static readonly string[] OwnFields =
+    /// <summary>The fields of a request that a schedule decides itself, and so refuses as options.</summary>
+    public static readonly string[] OwnFields =
         ["mode", "agent_id", "agent_ids", "filter", "plan", "plans", "start_at", "window_end", "force", "download"];
+
+    /// <summary>Lists the options of an action with their types: the fields of its request, and its switches.</summary>
+    public static Dictionary<string, Type> ListOptions(ScheduleAction action)
+    {
+        var request = action switch
+        {
+            ScheduleAction.Campaign => typeof(CampaignRequest),
+            ScheduleAction.Reboot => typeof(RebootRequest),
+            _ => typeof(PatchRequest),
+        };
+        var options = request.GetProperties().Where(field => field.CanWrite)
+            .ToDictionary(field => JsonNamingPolicy.SnakeCaseLower.ConvertName(field.Name), field => field.PropertyType);
+        foreach (var option in ScheduleSwitch.List(action))
+        {
+            options[option.Name] = typeof(bool?);
+        }
+
+        return options;
+    }
 
     /// <summary>Adds the options to a schedule, and notes what is wrong with each.</summary>
     public static Schedule Read(
@@ -23,17 +43,30 @@ internal static class ScheduledCall
     {
         IReadOnlyDictionary<string, string[]> wrong = options.Keys.Intersect(OwnFields, StringComparer.OrdinalIgnoreCase)
             .ToDictionary(field => field, string[] (_) => ["The schedule decides this itself. Remove the field."]);
-        var own = options.Where(option => option.Key.Equals(ExploitedFixes.Option, StringComparison.OrdinalIgnoreCase)).ToArray();
-        errors.Check(
-            $"options.{ExploitedFixes.Option}",
-            own.All(option => option.Value.ValueKind is JsonValueKind.True or JsonValueKind.False or JsonValueKind.Null),
-            "It must be true or false.");
+        var ofRequest = new Dictionary<string, JsonElement>();
+        var stored = new Dictionary<string, JsonElement>();
+        foreach (var (name, value) in options)
+        {
+            if (ScheduleSwitch.List(schedule.Action).FirstOrDefault(option => option.IsNamed(name)) is not { } own)
+            {
+                ofRequest[name] = stored[name] = value;
+                continue;
+            }
+
+            var isSwitch = value.ValueKind is JsonValueKind.True or JsonValueKind.False or JsonValueKind.Null;
+            errors.Check($"options.{own.Name}", isSwitch, "It must be true or false.");
+            if (own != ScheduleSwitch.ExploitedOnly || value.ValueKind is JsonValueKind.True)
+            {
+                stored[own.Name] = value;
+            }
+        }
+
         try
         {
             if (wrong.Count is 0 && !errors.ContainsKey("action"))
             {
-                var ofCall = options.ExceptBy(own.Select(option => option.Key), option => option.Key).ToDictionary();
-                (schedule, wrong) = Read(schedule with { Options = JsonSerializer.Serialize(ofCall) }, sources);
+                var withOptions = schedule with { Options = JsonSerializer.Serialize(stored) };
+                (schedule, wrong) = Read(withOptions, JsonSerializer.Serialize(ofRequest), sources);
             }
         }
         catch (JsonException malformed)
@@ -46,36 +79,24 @@ internal static class ScheduledCall
             errors[$"options.{field}"] = problems;
         }
 
-        return own.Any(option => option.Value.ValueKind is JsonValueKind.True) ? schedule.WithExploitedOnly() : schedule;
+        return schedule.IsExploitedOnly ? schedule.WithExploitedOnly() : schedule;
     }
 
-    private static (Schedule, IReadOnlyDictionary<string, string[]>) Read(Schedule schedule, UpdateSources sources)
+    private static (Schedule, IReadOnlyDictionary<string, string[]>) Read(Schedule schedule, string request, UpdateSources sources)
     {
         if (schedule.Action is ScheduleAction.Campaign)
         {
-            var campaign = JsonBody<CampaignRequest>.Parse(schedule.Options) with { Mode = "apply" };
-            return Campaign(schedule, campaign);
+            var removesKernels = ScheduleSwitch.RemoveOldKernels.Read(schedule) is true;
+            return Campaign(schedule, JsonBody<CampaignRequest>.Parse(request) with { Mode = "apply", RemoveOldKernels = removesKernels });
         }
 
         if (schedule.Action is ScheduleAction.Reboot)
         {
-            return Reboot(schedule);
-        }
-
-        var options = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(schedule.Options)!;
-        if (schedule.Action is ScheduleAction.PatchGuests && options.Remove(NightlyRuns.Option, out var nightly))
-        {
-            if (nightly.ValueKind is not (JsonValueKind.Null or JsonValueKind.True or JsonValueKind.False))
-            {
-                return (schedule, new Dictionary<string, string[]> { [NightlyRuns.Option] = ["It must be true or false."] });
-            }
-
-            schedule = schedule with { Patch = schedule.Patch with { IsNightly = nightly.ValueKind is JsonValueKind.True } };
+            return Reboot(schedule, JsonBody<RebootRequest>.Parse(request) with { AgentId = "each" });
         }
 
         var mode = schedule.Action is ScheduleAction.Check ? "dry-run" : "apply";
-        var patch = JsonBody<PatchRequest>.Parse(JsonSerializer.Serialize(options)) with { AgentId = "each", Mode = mode };
-        return Patch(schedule, sources, patch);
+        return Patch(schedule, sources, JsonBody<PatchRequest>.Parse(request) with { AgentId = "each", Mode = mode });
     }
 
     private static (Schedule, IReadOnlyDictionary<string, string[]>) Patch(Schedule schedule, UpdateSources sources, PatchRequest request)
@@ -91,7 +112,8 @@ internal static class ScheduledCall
             return (schedule, errors);
         }
 
-        var order = request.Resolved(sources).Order(schedule.Patch.RequestedBy, null, null) with { IsNightly = schedule.IsNightly };
+        var isNightly = ScheduleSwitch.Nightly.Read(schedule) is true;
+        var order = request.Resolved(sources).Order(schedule.Patch.RequestedBy, null, null) with { IsNightly = isNightly };
         return (schedule with { Patch = order, Options = WithSources(schedule.Options, request, order) }, errors);
     }
 
@@ -109,24 +131,12 @@ internal static class ScheduledCall
         return JsonSerializer.Serialize(options);
     }
 
-    private static (Schedule, IReadOnlyDictionary<string, string[]>) Reboot(Schedule schedule)
+    private static (Schedule, IReadOnlyDictionary<string, string[]>) Reboot(Schedule schedule, RebootRequest request)
     {
-        var options = JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(schedule.Options)!;
-        var oldCode = options.GetValueOrDefault(OldCodeRestarts.Option);
-        foreach (var name in (string[])[OldCodeRestarts.Option, OldCodeRestarts.ServerOption])
-        {
-            if (options.Remove(name, out var value)
-                && value.ValueKind is not (JsonValueKind.Null or JsonValueKind.True or JsonValueKind.False))
-            {
-                return (schedule, new Dictionary<string, string[]> { [name] = ["It must be true or false."] });
-            }
-        }
-
-        var request = JsonBody<RebootRequest>.Parse(JsonSerializer.Serialize(options)) with { AgentId = "each" };
         var limits = schedule.Patch with
         {
             Work = WorkKind.Restart,
-            ChecksRestart = oldCode.ValueKind is JsonValueKind.True,
+            ChecksRestart = ScheduleSwitch.OldCode.Read(schedule) is true,
             TimeoutSeconds = request.TimeoutSeconds ?? OperationTarget.UsualRebootSeconds,
             WaitSeconds = request.WaitSeconds ?? PatchOrder.UsualWaitSeconds,
         };

@@ -19,7 +19,7 @@ internal static class ExportCommand
             + "file. Stored secrets are left out; commands, health checks and templates are not. Example: nannyctl export > nanny.yaml");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
-            var export = await OfNewServer(server.Get<ConfigExport>("api/config?version=2", cancellation));
+            var export = await OfNewServer(Fetch(server, cancellation));
             var settings = export[answer => answer.Document]!.AsObject();
 
             // UTF-8, whatever the terminal's language is.
@@ -56,4 +56,17 @@ internal static class ExportCommand
 
     /// <summary>True when the server has no such route.</summary>
     public static bool IsNoRoute(CtlFailure failure) => NoRoute.Contains(failure.Message);
+
+    private static async Task<Answer<ConfigExport>> Fetch(NannyServer server, CancellationToken cancellation)
+    {
+        try
+        {
+            return await server.Get<ConfigExport>("api/config?version=3", cancellation);
+        }
+        catch (CtlFailure failure) when (failure.Message.Contains("must be 1 or 2", StringComparison.Ordinal))
+        {
+            // The server is of an earlier release.
+            return await server.Get<ConfigExport>("api/config?version=2", cancellation);
+        }
+    }
 }

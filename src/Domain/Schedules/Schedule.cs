@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Batches;
@@ -98,19 +97,7 @@ public sealed record Schedule
 
     /// <summary>True when it installs only the fixes of exploited vulnerabilities. All data formats have that in its options.</summary>
     [JsonIgnore]
-    public bool IsExploitedOnly
-    {
-        get
-        {
-            if (!Options.Contains(ExploitedFixes.Option, StringComparison.Ordinal))
-            {
-                return false;
-            }
-
-            using var options = JsonDocument.Parse(Options);
-            return options.RootElement.TryGetProperty(ExploitedFixes.Option, out var value) && value.ValueKind is JsonValueKind.True;
-        }
-    }
+    public bool IsExploitedOnly => ScheduleSwitch.ExploitedOnly.Read(this) is true;
 
     /// <summary>True when it restarts the machines with old code too, and each only if all in it comes back by itself.</summary>
     [JsonIgnore]
@@ -121,19 +108,7 @@ public sealed record Schedule
     /// read from the options, because a silo of an older release keeps those.
     /// </summary>
     [JsonIgnore]
-    public bool? RebootsServer
-    {
-        get
-        {
-            using var options = JsonDocument.Parse(Options);
-            if (!options.RootElement.TryGetProperty(OldCodeRestarts.ServerOption, out var value) || value.ValueKind is JsonValueKind.Null)
-            {
-                return null;
-            }
-
-            return value.ValueKind is JsonValueKind.True;
-        }
-    }
+    public bool? RebootsServer => ScheduleSwitch.RebootServer.Read(this);
 
     /// <summary>True when it runs between the weekly runs, so that it keeps their restore points and reuses their backups.</summary>
     [JsonIgnore]

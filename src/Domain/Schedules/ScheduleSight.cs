@@ -13,8 +13,8 @@ public static class ScheduleSight
     // Other options can name hosts, storages, packages or scripts of any cluster.
     private static readonly string[] ShownOptions =
     [
-        "source", "sources", "security_only", ExploitedFixes.Option, .. PatchOptions.Switches.Select(option => option.Field), "reboot",
-        "drain", OldCodeRestarts.Option, NightlyRuns.Option,
+        "source", "sources", "security_only", "reboot", "drain", .. PatchOptions.Switches.Select(option => option.Field),
+        .. ScheduleSwitch.All.Select(option => option.Name),
     ];
 
     /// <summary>Lists the clusters, and the machines outside Proxmox VE, in which a schedule selects something.</summary>
