@@ -72,7 +72,7 @@ internal static class CommandLine
             ScheduleCommands.Build(), GroupCommands.Build(), FreezeCommands.Build(), LeavingCommands.Forget(), EditCommand.Build(),
             .. GuestSettingsCommands.Build(), ExportCommand.Build(), ApplyCommand.Build(),
             CveCommand.Build(), VulnerabilityCommand.Build(), RiskCommands.Build(), ReleaseCommands.Build(),
-            CoverageCommands.Build(), ReportCommand.Build(), ChangelogCommand.Build(), CompletionCommand.Build(),
+            SetupCommand.Build(), CoverageCommands.Build(), ReportCommand.Build(), ChangelogCommand.Build(), CompletionCommand.Build(),
         ])
         {
             root.Subcommands.Add(command);

@@ -18,7 +18,8 @@ internal sealed class Help(SynchronousCommandLineAction usual) : SynchronousComm
             "machines clusters applications packages diagnose release restore-point probe accept edit release-upgrade upgrade-check"),
         ("Security:", "vulnerabilities risk advisories compliance audit"),
         ("Automation:",
-            "schedule coverage freeze group protection guest-settings guest-agent update-commands script alert mute limit notification"),
+            "setup schedule coverage freeze group protection guest-settings guest-agent update-commands script alert mute limit "
+            + "notification"),
         ("Administration:", "login logout context host forget people tokens server export apply completion"),
     ];
 

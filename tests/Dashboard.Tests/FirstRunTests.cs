@@ -40,15 +40,16 @@ public sealed class FirstRunTests
         await fleet.AddCluster("home", new StagedHost("pve1", new("caddy"), gitea, onDir, vm));
         await Expect(list).ToContainTextAsync(
             "2 guests get a snapshot, which is rolled back after a bad update if that loses no data. 1 guest gets only a backup");
-        await Expect(list).ToContainTextAsync("1 VM, 1 helper script. Update these too?");
+        await Expect(list.GetByLabel("Run 1 helper script")).ToBeCheckedAsync();
+        await list.GetByLabel("Update 1 VM").UncheckAsync();
         await Expect(list).ToContainTextAsync("nannyagent set update_commands true");
         await DashboardPageTests.Inspect(tab, "checklist-question", Look.Light, Look.Phone);
         await tab.Become(Look.Phone);
         await page.EvaluateAsync("() => { window.clicks = 0; document.addEventListener('click', () => window.clicks++, true); }");
         await Click("Set up");
         await Expect(list).ToContainTextAsync("Hosts wait for your approval each time.");
-        await Click("Update these too");
-        await Expect(list).ToContainTextAsync("They are allowed, and are updated with the packages.");
+        await Click("Turn on selected");
+        await Expect(list).ToContainTextAsync("Declined: Update 1 VM.");
         await fleet.AllowCommands("pve1");
         await Click("Use email");
         await Type("To", "me@example.org");
@@ -86,6 +87,20 @@ public sealed class FirstRunTests
         await tab.Visit("/");
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "State of the fleet" })).ToBeVisibleAsync();
         await Expect(page.GetByText("Vulnerabilities are not checked on 5 machines: advisories are off.")).ToBeVisibleAsync();
+
+        // A later offer is one row below the headline, and accepting it leaves the declined one off.
+        (await admin.PostLikeCurl("/api/schedules", """{"name":"more","action":"campaign","when":"third Friday 03:00"}""")).Is(201);
+        await tab.Visit("/");
+        var row = page.GetByRole(AriaRole.Region, new() { Name = "New options" });
+        await Expect(row).ToContainTextAsync("1 new option: Remove old kernels");
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "State of the fleet" })).ToBeVisibleAsync();
+        await row.GetByRole(AriaRole.Button, new() { Name = "Review" }).ClickAsync();
+        await Expect(row.GetByLabel("Update 1 VM")).Not.ToBeCheckedAsync();
+        await DashboardPageTests.Inspect(tab, "offer-row", Look.Light, Look.Phone);
+        await row.GetByRole(AriaRole.Button, new() { Name = "Turn on selected" }).ClickAsync();
+        await Expect(row).ToHaveCountAsync(0);
+        Assert.Contains("\"remove_old_kernels\":true", (await admin.Get("/api/schedules/more")).Body);
+        Assert.Equal("1 VM", (await admin.Get("/api/coverage")).Text("found"));
         Assert.Empty(tab.Complaints);
 
         Task Click(string name) => list.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
@@ -145,7 +160,7 @@ public sealed class FirstRunTests
             times => times.SetEquals(
             [
                 $"every Saturday at 23:30 {zone}", $"first Friday at 23:30 {zone}", $"every Sunday at 00:30 {zone}",
-                $"daily at 21:30 {zone}",
+                $"every day at 21:30 {zone}",
             ]),
             $"the schedules in {zone}");
     }

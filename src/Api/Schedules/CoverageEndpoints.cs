@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
@@ -19,21 +17,20 @@ using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Schedules;
 
-/// <summary>The one question about VMs, images and helper scripts. A yes changes guest settings, so it is for administrators.</summary>
+/// <summary>The offers. Accepting one can change guest settings, so they are for administrators.</summary>
 internal static class CoverageEndpoints
 {
-    private static readonly string[] KeptAtNight = ["restart_services", "exclusions", "protection", "timeout_seconds", "wait_seconds"];
-
     public static void MapCoverage(this IEndpointRouteBuilder routes)
     {
         var coverage = routes.MapGroup("/api/coverage").WithTags("Schedules");
         coverage.MapGet("/", Get).NeedsEverywhere(Powers.Administer).WithName("GetCoverage")
-            .WithSummary("Say which VMs, images and helper scripts were found and are not updated, and what updating them allows.");
+            .WithSummary("List the offers: VMs, images and helper scripts that aren't updated, and features that are off.");
         coverage.MapPost("/", Answer).NeedsEverywhere(Powers.Administer).WithName("AnswerCoverage")
-            .WithSummary("Update what was found from now on, or leave it out. A yes sets the guest settings and the schedules' sources.");
+            .WithSummary("Accept or decline offers by name. Accepting one changes the guest settings, protection or schedules it needs.");
     }
 
     internal static async Task<Ok<CoverageView>> Get(IGrainFactory grains, Previews previews)
@@ -46,24 +43,27 @@ internal static class CoverageEndpoints
         JsonBody<CoverageRequest> body, Requester who, HttpContext http, IGrainFactory grains, UpdateSources sources, ScheduleTicks ticks,
         TimeProvider clock, AuditNote note, AnswerNotice notice)
     {
-        if (body.Value.Update is not { } update)
+        var errors = Validate(body.Value);
+        if (errors.Count > 0)
         {
-            return Problems.Invalid(new Dictionary<string, string[]> { ["update"] = ["It must be true or false."] });
+            return Problems.Invalid(errors);
         }
 
         var book = await grains.Book().Get();
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
         var fleet = await grains.ReadMembers(groups.Rules, clusters: []);
         var coverage = new Coverage(fleet, groups.GuestSettings, book, ServerMachine.Is) { Protections = groups.Protections };
-        if (coverage.Found is not { } found || (!update && !coverage.IsOpen))
+        var answers = ReadAnswers(body.Value, coverage, book, notice);
+        string[] accepted = [.. answers.Where(answer => answer.Value).Select(answer => answer.Key)];
+        if (answers.Count is 0 || (body.Value.Offers is null && accepted.Length is 0 && !coverage.IsOpen))
         {
             notice.NothingChanged("Nothing waits for an answer.");
             return TypedResults.Ok(await View(fleet, book, grains));
         }
 
-        if (body.Value.Found is { } seen && seen != found)
+        if (body.Value.Found is { } seen && seen != (coverage.Found ?? string.Empty))
         {
-            return new Refusal("changed-meanwhile", $"The checks have now found {found}. Read the question again.").ToResult()!;
+            return new Refusal("changed-meanwhile", $"The checks have now found {coverage.Found}. Read the question again.").ToResult()!;
         }
 
         // An older silo would drop the answer when it saves a schedule.
@@ -72,13 +72,14 @@ internal static class CoverageEndpoints
             return tooEarly;
         }
 
-        if (update)
+        if (accepted.Length > 0)
         {
-            var errors = new Dictionary<string, string[]>();
+            // First, so that a retry after a crash can't take the declined offers for all that is left to accept.
+            await grains.Book().PutAll([], answers.Where(answer => !answer.Value).ToDictionary());
             var settings = new Dictionary<string, GuestSettings>();
             var schedules = new List<Schedule>();
-            var problem = await JudgeSettings(coverage, groups, grains, settings, errors);
-            foreach (var (before, spec) in ChangeSchedules(coverage, clock.GetUtcNow()))
+            var problem = await JudgeSettings(coverage.SettingsOfYes(accepted), groups, grains, settings, errors);
+            foreach (var (before, spec) in ChangeSchedules(coverage, accepted, clock.GetUtcNow()))
             {
                 var schedule = await spec.Read(errors, before, book, groups.Rules, who, grains, sources, clock);
                 if (errors.Count is 0)
@@ -99,80 +100,112 @@ internal static class CoverageEndpoints
                 return refused;
             }
 
-            if (coverage.LacksReverts && await new SettingWrites(http, grains, clock).TurnRevertsOn() is { } notStored)
+            if (accepted.Contains(OfferNames.Revert) && await new SettingWrites(http, grains, clock).TurnRevertsOn() is { } notStored)
             {
                 return notStored;
             }
         }
 
         // Last: after a crash, what was not stored is still asked about.
-        await grains.Book().Answer(coverage.Asked, update);
-        note.Detail = update ? $"updated from now on: {found}" : $"left out: {found}";
+        if (body.Value.Update is false)
+        {
+            await grains.Book().Answer([.. answers.Keys], isYes: false);
+        }
+        else
+        {
+            await grains.Book().PutAll([], answers);
+        }
+
+        note.Detail = Describe(coverage, answers);
         return TypedResults.Ok(await View(fleet, await grains.Book().Get(), grains));
     }
 
-    /// <summary>A schedule's settings with these sources in the place of its own.</summary>
-    internal static ScheduleSpec WithSources(ScheduleSpec spec, string[] names)
+    private static Dictionary<string, string[]> Validate(CoverageRequest request)
     {
-        var options = (spec.Options ?? []).ExceptBy(["source", "sources"], option => option.Key, StringComparer.OrdinalIgnoreCase)
-            .ToDictionary();
-        options["sources"] = JsonSerializer.SerializeToElement(names);
-        return spec with { Options = options };
+        var errors = new Dictionary<string, string[]>();
+        if (request.Offers is not { } offers)
+        {
+            errors.Check("update", request.Update is not null, "It must be true or false, unless you answer by name in offers.");
+            return errors;
+        }
+
+        errors.Check("update", request.Update is null, "Leave it out, because offers has an answer for each name.");
+        errors.Check("offers", offers.Count > 0, """It must name an offer, such as {"revert": true}.""");
+        if (offers.Keys.Except(OfferNames.All).FirstOrDefault() is { } unknown)
+        {
+            errors["offers"] = [$"There is no offer {Reading.Quote(unknown)}. {Spelling.Cure(unknown, OfferNames.All)}"];
+        }
+
+        return errors;
     }
 
-    /// <summary>A schedule's settings with the reboot of the server's own guest allowed.</summary>
-    internal static ScheduleSpec WithServerReboot(ScheduleSpec spec) =>
-        spec with { Options = new(spec.Options ?? []) { [OldCodeRestarts.ServerOption] = JsonSerializer.SerializeToElement(true) } };
-
-    /// <summary>A schedule's settings with the removal of old kernels turned on.</summary>
-    internal static ScheduleSpec WithKernelRemoval(ScheduleSpec spec) =>
-        spec with { Options = new(spec.Options ?? []) { [Coverage.OldKernels] = JsonSerializer.SerializeToElement(true) } };
-
-    /// <summary>Creates the schedule that installs security updates every night on the guests of a weekly one.</summary>
-    internal static ScheduleSpec CreateNightly(ScheduleSpec weekly, TimeOnly weeklyTime)
+    // Only the offers that apply get an answer, because nobody has seen what the others would allow.
+    private static Dictionary<string, bool> ReadAnswers(CoverageRequest request, Coverage coverage, ScheduleBook book, AnswerNotice notice)
     {
-        var on = JsonSerializer.SerializeToElement(true);
-        var options = (weekly.Options ?? []).Where(option => KeptAtNight.Contains(option.Key, StringComparer.OrdinalIgnoreCase));
-        return weekly with
+        if (request.Offers is { } named)
         {
-            Name = Coverage.NightlyName,
-            When = $"every day at {weeklyTime.Add(-NightlyRuns.Lead).ToString("HH:mm", CultureInfo.InvariantCulture)}",
-            WindowMinutes = (int)NightlyRuns.Lead.TotalMinutes,
-            DownloadHours = 0,
-            Options = new(options) { ["security_only"] = on, [NightlyRuns.Option] = on },
-        };
+            var skipped = named.Keys.Except(coverage.Offers.Select(offer => offer.Name)).ToArray();
+            if (skipped.Length > 0)
+            {
+                notice.Say($"Not on offer, because it is already set or doesn't apply here: {string.Join(", ", skipped)}.");
+            }
+
+            return named.ExceptBy(skipped, answer => answer.Key).ToDictionary();
+        }
+
+        if (request.Update is false)
+        {
+            return coverage.UnnamedOffers.ToDictionary(offer => offer.Name, _ => false);
+        }
+
+        var answers = OfferNames.ReadUnnamedYes(coverage.Offers, book);
+        var declined = answers.Where(answer => !answer.Value).Select(answer => answer.Key).ToArray();
+        if (declined.Length > 0)
+        {
+            notice.Say($"Declined offers stay off unless you accept them by name: {string.Join(", ", declined)}.");
+        }
+
+        return answers;
     }
 
-    private static IEnumerable<(Schedule? Before, ScheduleSpec After)> ChangeSchedules(Coverage coverage, DateTimeOffset now)
+    private static string Describe(Coverage coverage, Dictionary<string, bool> answers)
     {
-        if (coverage.LackingNightly is { } weekly)
+        var byAnswer = coverage.Offers.Where(offer => answers.ContainsKey(offer.Name))
+            .GroupBy(offer => answers[offer.Name] ? "updated from now on" : "left out", offer => offer.Found);
+        return string.Join("; ", byAnswer.Select(found => $"{found.Key}: {string.Join(", ", found)}"));
+    }
+
+    private static IEnumerable<(Schedule? Before, ScheduleSpec After)> ChangeSchedules(
+        Coverage coverage, string[] accepted, DateTimeOffset now)
+    {
+        if (accepted.Contains(OfferNames.Nightly) && coverage.LackingNightly is { } weekly)
         {
-            yield return (null, CreateNightly(ScheduleSpec.Of(weekly), weekly.FindTimeOfDay(now)));
+            yield return (null, ScheduleSpec.Of(weekly).CreateNightly(weekly.FindTimeOfDay(now)));
         }
 
-        foreach (var (schedule, names) in coverage.SchedulesOfYes())
+        foreach (var (schedule, names) in coverage.SchedulesOfYes(accepted))
         {
-            yield return (schedule, WithSources(ScheduleSpec.Of(schedule), names));
+            yield return (schedule, ScheduleSpec.Of(schedule).WithSources(names));
         }
 
-        foreach (var schedule in coverage.SkippingServer)
+        foreach (var schedule in accepted.Contains(OfferNames.ServerReboot) ? coverage.SkippingServer : [])
         {
-            yield return (schedule, WithServerReboot(ScheduleSpec.Of(schedule)));
+            yield return (schedule, ScheduleSpec.Of(schedule).TurnOn(ScheduleSwitch.RebootServer));
         }
 
-        foreach (var schedule in coverage.KeepingKernels)
+        foreach (var schedule in accepted.Contains(OfferNames.OldKernels) ? coverage.KeepingKernels : [])
         {
-            yield return (schedule, WithKernelRemoval(ScheduleSpec.Of(schedule)));
+            yield return (schedule, ScheduleSpec.Of(schedule).TurnOn(ScheduleSwitch.RemoveOldKernels));
         }
     }
 
     // Each is judged on top of those before it, so that the limit of scopes refuses before anything is stored.
     private static async Task<ProblemHttpResult?> JudgeSettings(
-        Coverage coverage, GroupsState stored, IGrainFactory grains, Dictionary<string, GuestSettings> read,
+        Dictionary<string, GuestSettings> wanted, GroupsState stored, IGrainFactory grains, Dictionary<string, GuestSettings> read,
         Dictionary<string, string[]> errors)
     {
         var planned = stored;
-        foreach (var (scope, decided) in coverage.SettingsOfYes())
+        foreach (var (scope, decided) in wanted)
         {
             read[scope] = GuestSettingsChecks.Read(decided, scope, errors);
             var (next, problem) = await planned.JudgeGuestSettings(scope, target: null, read[scope], grains, errors);
@@ -198,7 +231,7 @@ internal static class CoverageEndpoints
             {
                 _ when schedule.IsNightly => $"options.{NightlyRuns.Option}: true",
                 ScheduleAction.Reboot => $"options.{OldCodeRestarts.ServerOption}: true",
-                ScheduleAction.Campaign => $"options.{Coverage.OldKernels}: true",
+                ScheduleAction.Campaign => $"options.{ScheduleSwitch.RemoveOldKernels.Name}: true",
                 _ => $"options.sources: {string.Join(", ", schedule.Patch.SourceNames())}",
             };
             var action = schedule.IsNightly ? "create-schedule" : "replace-schedule";
@@ -227,13 +260,13 @@ internal static class CoverageEndpoints
     {
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
         var coverage = new Coverage(fleet, groups.GuestSettings, book, ServerMachine.Is) { Protections = groups.Protections };
-        string[] schedules = [.. coverage.SchedulesOfYes().Select(change => change.Schedule.Name)];
+        string[] schedules = [.. coverage.SchedulesOfYes(OfferNames.Unnamed).Select(change => change.Schedule.Name)];
         var watching = fleet.Where(member => member.Target is { Guest: null, Node.WatchesOnly: true });
-        return new(coverage.Found, coverage.IsOpen, [.. coverage.Allows()], schedules, coverage.AgentsWithoutCommands())
+        string[] allows = [.. coverage.UnnamedOffers.SelectMany(offer => offer.Allows)];
+        return new(coverage.Found, coverage.IsOpen, allows, schedules, coverage.AgentsWithoutCommands())
         {
-            HasAgreed = book.Answers?.Any(answer =>
-                answer.Value
-                && answer.Key is not (OldCodeRestarts.ServerOption or Coverage.Revert or Coverage.OldKernels or NightlyRuns.Option)) is true,
+            Offers = coverage.Offers,
+            HasAgreed = OfferNames.OfFindings.Any(name => book.Answers?.GetValueOrDefault(name) is true),
             Watching = [.. watching.Select(member => member.Name).Order(StringComparer.Ordinal)],
             WaysBack = WaysBack.Of(fleet, ProtectionScopes.TurnedOn(groups.Protections), askedFor: _ => null),
         };

@@ -1,26 +1,96 @@
-using System.Text.Json;
 using Microsoft.AspNetCore.Http.HttpResults;
 using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Access;
-using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Schedules;
 
-/// <summary>The quick start: the schedules of a homelab, in one call that can be repeated.</summary>
+/// <summary>The recommended setup, and the released preset. Both can be repeated, and neither changes an existing schedule.</summary>
 internal static class PresetEndpoints
 {
-    private const string Guests = "guests";
-
-    public static void MapPresets(this IEndpointRouteBuilder routes) =>
-        routes.MapPost("/api/presets/homelab", AddPreset).WithTags("Schedules").Needs(Powers.Operate).WithName("AddHomelabPreset")
+    public static void MapPresets(this IEndpointRouteBuilder routes)
+    {
+        var presets = routes.MapGroup("/api/presets").WithTags("Schedules");
+        presets.MapPost("/recommended", AddRecommended).Needs(Powers.Operate).WithName("AddRecommendedSetup")
+            .WithSummary("Apply the recommended setup: protection, and schedules for guests and nodes. Your own settings are kept.");
+        presets.MapPost("/homelab", AddPreset).Needs(Powers.Operate).WithName("AddHomelabPreset")
             .WithSummary("Create a homelab's schedules: guests on Sunday, nodes on the first Saturday with approval.");
+    }
+
+    internal static async Task<Results<Ok<SetupView>, ValidationProblem, ProblemHttpResult>> AddRecommended(
+        JsonBody<SetupRequest> body, Requester who, HttpContext http, IGrainFactory grains, UpdateSources sources, TimeProvider clock,
+        AuditNote note)
+    {
+        var book = await grains.Book().Get();
+        var request = body.Value;
+
+        // A schedule that is added later must fit the weekly one, which stays as it is.
+        if (request.When is null && book.Find(Setup.Guests) is { } guests && who.Sees(guests)
+            && FindWeeklyStart(guests.When, Zones.FindStored(guests.TimeZone), clock.GetUtcNow()) is not null)
+        {
+            request = request with { When = Recurrence.Portable(guests.When), TimeZone = guests.TimeZone };
+        }
+
+        var errors = new Dictionary<string, string[]>();
+        var setup = ReadSetup(request, errors, clock);
+        if (errors.Count > 0)
+        {
+            return Problems.Invalid(errors);
+        }
+
+        var plan = new SetupPlan(setup, book, await grains.GetGrain<IGroupsGrain>(0).All(), who, grains, sources, clock);
+        var changes = new List<string>();
+        var kept = new List<string?>();
+        foreach (var (spec, text) in request.Schedules is false ? [] : setup.ListSchedules(Coverage.AgreedSources(book)))
+        {
+            if (ExplainConflict(spec, book, who) is { } conflict)
+            {
+                kept.Add(conflict);
+                continue;
+            }
+
+            await plan.Add(spec);
+            changes.Add(text);
+        }
+
+        if (plan.Errors.Count > 0)
+        {
+            return Problems.Invalid(plan.Errors);
+        }
+
+        var problem = plan.Problem;
+        if (request.DryRun is not true)
+        {
+            problem ??= await plan.Save(http, declined: setup.NightlySecurity ? [] : [OfferNames.Nightly]);
+        }
+
+        if (problem is not null)
+        {
+            return problem;
+        }
+
+        if (changes.Count > 0)
+        {
+            changes.Add($"These times are in the time zone {setup.TimeZone}.");
+        }
+
+        if (plan.TurnsProtectionOn)
+        {
+            changes.Add("Each guest gets a snapshot before its update, or else a backup, and bad updates are repaired where that is safe.");
+        }
+
+        kept.Add(plan.WarnIfUnprotected());
+        note.Detail = request.DryRun is true ? "only previewed" : string.Join(' ', changes);
+        return TypedResults.Ok(new SetupView(changes, [.. kept.OfType<string>()]));
+    }
 
     internal static async Task<Results<Ok<ScheduleView[]>, ValidationProblem, ProblemHttpResult>> AddPreset(
         JsonBody<PresetRequest> body, Requester who, HttpContext http, IGrainFactory grains, Previews previews, UpdateSources sources,
@@ -31,15 +101,18 @@ internal static class PresetEndpoints
             return Problems.Invalid(new Dictionary<string, string[]> { ["reboot_server"] = ["It needs restart_guests."] });
         }
 
+        var setup = new Setup
+        {
+            TimeZone = body.Value.TimeZone,
+            Protect = body.Value.Protect is true,
+            NightlySecurity = body.Value.NightlySecurity is true,
+            RemoveOldKernels = body.Value.RemoveOldKernels is true,
+            RebootGuests = body.Value.RestartGuests is true,
+            RebootServer = body.Value.RebootServer is true,
+        };
         var book = await grains.Book().Get();
-        var groups = await grains.GetGrain<IGroupsGrain>(0).All();
-        var protectsAll = body.Value.Protect is true && who.Rights.Everywhere.HasFlag(Powers.Operate);
-
-        // An operator of some clusters can't set anything for all guests. A schedule's own method would replace each stored choice.
-        var hasOwnMethod = body.Value.Protect is true && !protectsAll && groups.Protections.Values.All(scope => scope.Method is null);
-        var errors = new Dictionary<string, string[]>();
-        var added = new List<Schedule>();
-        foreach (var spec in Homelab(body.Value, Coverage.AgreedSources(book), hasOwnMethod))
+        var plan = new SetupPlan(setup, book, await grains.GetGrain<IGroupsGrain>(0).All(), who, grains, sources, clock);
+        foreach (var (spec, _) in setup.ListSchedules(Coverage.AgreedSources(book)))
         {
             if (book.Find(spec.Name!) is not null)
             {
@@ -47,91 +120,77 @@ internal static class PresetEndpoints
                 continue;
             }
 
-            var zoned = spec with { TimeZone = body.Value.TimeZone };
-            var schedule = await zoned.Read(errors, before: null, book, groups.Rules, who, grains, sources, clock);
-            if (errors.Count > 0)
-            {
-                return Problems.Invalid(errors);
-            }
-
-            var (next, problem) = await schedule.Judge(before: null, book, who, grains);
-            if (next is null)
-            {
-                return problem!;
-            }
-
-            book = next;
-            added.Add(schedule);
+            await plan.Add(spec);
         }
 
-        // First, so that no crash leaves a schedule without it.
-        if (protectsAll && await new SettingWrites(http, grains, clock).TurnProtectionOn(who) is { } unprotected)
+        if (plan.Errors.Count > 0)
         {
-            return unprotected;
+            return Problems.Invalid(plan.Errors);
         }
 
-        foreach (var schedule in added)
+        if ((plan.Problem ?? await plan.Save(http, declined: [])) is { } problem)
         {
-            if ((await grains.Book().Put(schedule)).ToResult() is { } refused)
-            {
-                return refused;
-            }
+            return problem;
         }
 
-        notice.Say(await WhyUnprotected(book.Find(Guests)!, body.Value, grains));
+        notice.Say(plan.WarnIfUnprotected());
         return await ScheduleEndpoints.List(who, grains, previews);
     }
 
-    private static IEnumerable<ScheduleSpec> Homelab(PresetRequest request, string[] sources, bool hasOwnMethod)
+    private static Setup ReadSetup(SetupRequest request, Dictionary<string, string[]> errors, TimeProvider clock)
     {
-        var options = new Dictionary<string, JsonElement> { ["restart_services"] = JsonSerializer.SerializeToElement(true) };
-        if (hasOwnMethod)
+        var zone = errors.ReadZone(request.TimeZone, clock, null);
+        var setup = Setup.Recommended with
         {
-            options["protection"] = JsonElement.Parse("""{"method":"snapshot-or-backup"}""");
+            TimeZone = zone.Id,
+            NightlySecurity = request.NightlySecurity ?? Setup.Recommended.NightlySecurity,
+            RebootGuests = request.RebootGuests ?? Setup.Recommended.RebootGuests,
+        };
+        if (request.When?.Trim() is not { } when)
+        {
+            return setup;
         }
 
-        var guests = new ScheduleSpec { Name = Guests, Action = "patch-guests", When = "every Sunday at 03:00", Options = options };
-        yield return sources.Length > 1 ? CoverageEndpoints.WithSources(guests, sources) : guests;
-        if (request.NightlySecurity is true)
+        var now = clock.GetUtcNow();
+        zone = errors.ReadRecurrence("when", when, stored: null, zone, isZoneGiven: !string.IsNullOrWhiteSpace(request.TimeZone), now);
+        if (errors.Count > 0)
         {
-            yield return CoverageEndpoints.CreateNightly(guests, new TimeOnly(3, 0));
+            return setup;
         }
 
-        var hosts = new ScheduleSpec { Name = "hosts", Action = "campaign", When = "first Saturday at 03:00", ApprovalHours = 18 };
-        yield return request.RemoveOldKernels is true ? CoverageEndpoints.WithKernelRemoval(hosts) : hosts;
-        if (request.RestartGuests is true)
+        if (FindWeeklyStart(when, zone, now) is not { } start)
         {
-            var restarts = new ScheduleSpec
-            {
-                Name = "restarts",
-                Action = "reboot",
-                When = "every Sunday at 04:00",
-                WindowMinutes = 180,
-                Filter = "proxmox_role=='guest'",
-                Options = new() { [OldCodeRestarts.Option] = JsonSerializer.SerializeToElement(true) },
-            };
-            yield return request.RebootServer is true ? CoverageEndpoints.WithServerReboot(restarts) : restarts;
+            errors["when"] = ["It must be once a week, such as Sunday 03:00. You can change each schedule afterwards."];
+            return setup;
         }
+
+        return setup with { TimeZone = zone.Id, Day = start.DayOfWeek, Time = TimeOnly.FromTimeSpan(start.TimeOfDay) };
     }
 
-    private static async Task<string?> WhyUnprotected(Schedule guests, PresetRequest request, IGrainFactory grains)
+    // Null unless it starts once a week. The change to summer time can delay one start, so this takes the earliest time of day.
+    private static DateTimeOffset? FindWeeklyStart(string when, TimeZoneInfo? zone, DateTimeOffset now)
     {
-        const string Off = "Protection is off: a guest without a setting of its own gets no snapshot, and a bad update is not rolled back.";
-        var stored = await grains.GetGrain<IGroupsGrain>(0).All();
-        var ofAll = stored.Protections.GetValueOrDefault(ProtectionScopes.Default) ?? new();
-        var effective = guests.Patch.Protection?.Over(ofAll) ?? ofAll;
-        if (effective.Saves())
+        const int Weeks = 53;
+        if (zone is null || Recurrence.Parse(when, zone) is not { } recurrence)
         {
             return null;
         }
 
-        if (effective.Method is not null)
+        var starts = recurrence.After(now).Take(Weeks).Select(start => TimeZoneInfo.ConvertTime(start, zone)).ToArray();
+        var isWeekly = starts.Length is Weeks && starts.Zip(starts[1..]).All(pair => pair.First.Date.AddDays(7) == pair.Second.Date);
+        return isWeekly ? starts.MinBy(start => start.TimeOfDay) : null;
+    }
+
+    // A second schedule for the same work would reach the machines that the owner's own one leaves out.
+    private static string? ExplainConflict(ScheduleSpec spec, ScheduleBook book, Requester who)
+    {
+        if (book.Find(spec.Name!) is not null)
         {
-            return $"{Off} A user has chosen the method none, and that was not changed.";
+            return $"The schedule {spec.Name} already exists, and stays as it is.";
         }
 
-        return request.Protect is true
-            ? $"{Off} Ask an operator of all clusters to turn it on."
-            : $"{Off} To turn it on: nannyctl schedule preset --protect";
+        var own = book.Schedules.FirstOrDefault(schedule =>
+            who.Sees(schedule) && OneTime.Parse(schedule.When) is null && ScheduleSpec.Of(schedule).Action == spec.Action);
+        return own is null ? null : $"The schedule {spec.Name} is not created, because you already have {own.Name} for that kind of work.";
     }
 }

@@ -1,8 +1,9 @@
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
 
 namespace NannyOrleans.Contracts.Schedules;
 
-/// <summary>What was found in guests and is not updated, and what a yes would allow.</summary>
+/// <summary>The offers, and a summary of those that a request without names answers.</summary>
 /// <param name="Found">Such as <c>1 VM, 2 Compose projects, 1 helper script</c>; null when there is nothing.</param>
 /// <param name="IsOpen">True when it waits for an answer; false after a no, and when there is nothing.</param>
 /// <param name="Allows">What a yes allows, in plain words.</param>
@@ -13,6 +14,9 @@ public sealed record CoverageView(
 {
     /// <summary>What a person runs on each of <see cref="Agents"/>.</summary>
     public const string AllowLine = "nannyagent set update_commands true && systemctl restart nannyagent";
+
+    /// <summary>The offers that are not accepted yet, including the declined ones. Each is a choice of its own.</summary>
+    public IReadOnlyList<Offer> Offers { get; init; } = [];
 
     /// <summary>True when a person has said yes to something.</summary>
     public bool HasAgreed { get; init; }
@@ -25,9 +29,15 @@ public sealed record CoverageView(
 }
 
 /// <summary>The answer to a <see cref="CoverageView"/>.</summary>
-/// <param name="Update">True to update what was found; false to leave it out, and not be asked again.</param>
-public sealed record CoverageRequest(bool? Update) : IAudited
+/// <param name="Update">
+/// In place of <c>offers</c>: one answer for the offers vm, compose, podman, application, reboot_server, revert, remove_old_kernels and
+/// nightly, and never for a later one. A yes leaves declined offers off, unless it only takes back such a no.
+/// </param>
+public sealed record CoverageRequest(bool? Update = null) : IAudited
 {
+    /// <summary>True to accept an offer and false to decline it, by its name. Offers that are left out stay as they are.</summary>
+    public IReadOnlyDictionary<string, bool>? Offers { get; init; }
+
     /// <summary>The <c>found</c> that the person has seen. If it is another by now, nothing is changed.</summary>
     public string? Found { get; init; }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Ctl.Listings;
+using NannyOrleans.Domain.Settings;
 
 namespace NannyOrleans.Ctl.Schedules;
 
@@ -8,13 +9,26 @@ namespace NannyOrleans.Ctl.Schedules;
 internal static class CoverageCommands
 {
     private const string Path = "api/coverage";
-    private const string NothingFound = "No VM, image or helper script waits for an answer.";
+    private const string NothingFound = "No offer is waiting for an answer.";
 
-    public static Command Build() => CommandLine.Group(
-        "coverage", "One answer for the VMs, images and helper scripts that were found and are not updated.",
-        NamedThings.With(NamedThings.Plain("show", "Say what was found, and what updating it allows.", Show), Listing.Option),
-        NamedThings.With(NamedThings.Plain("accept", "Update all of it from now on.", Accept), Consent.Yes),
-        NamedThings.Plain("decline", "Leave it out, and do not ask again.", Decline));
+    private static readonly Argument<string[]> Names = CommandLine.WithoutOptions(new("OFFER")
+    {
+        Description = "The offers, as show lists them. Without a name: the open offers for VMs, images, helper scripts, the server's "
+            + "reboot, reverts, old kernels and nightly updates.",
+        Arity = ArgumentArity.ZeroOrMore,
+    });
+
+    public static Command Build()
+    {
+        var accept = NamedThings.With(NamedThings.Plain("accept", "Accept offers.", Accept), Consent.Yes);
+        var decline = NamedThings.Plain("decline", "Decline offers, so that you aren't asked again.", Decline);
+        accept.Arguments.Add(Names);
+        decline.Arguments.Add(Names);
+        return CommandLine.Group(
+            "coverage", "Offers to update VMs, images and helper scripts, and to turn on new features.",
+            NamedThings.With(NamedThings.Plain("show", "List the offers, and what each one allows.", Show), Listing.Option),
+            accept, decline);
+    }
 
     private static async Task<string?> Show(Invocation call)
     {
@@ -26,14 +40,13 @@ internal static class CoverageCommands
         }
 
         var coverage = answer.Value;
-        listing.Say(coverage.Found is null ? NothingFound : Question(coverage));
-        if (coverage.Found is not null)
+        var offers = ListOffers(coverage);
+        foreach (var offer in offers)
         {
-            var no = coverage.IsOpen ? "To leave them out: nannyctl coverage decline" : "They were left out by an earlier answer.";
-            listing.Say("To update these too: nannyctl coverage accept");
-            listing.Say(no);
+            listing.Say($"{offer.Name}{(offer.IsDeclined ? " (declined)" : null)}: {Explain(offer)}");
         }
 
+        listing.Say(offers.Count is 0 ? NothingFound : "Answer with nannyctl coverage accept OFFER, or nannyctl coverage decline OFFER.");
         if (ForAgents(coverage) is { } cure)
         {
             listing.Say(cure);
@@ -46,32 +59,72 @@ internal static class CoverageCommands
     private static async Task<string?> Accept(Invocation call)
     {
         var shown = (await call.Get<CoverageView>(Path)).Value;
-        if (shown.Found is null)
+        var request = CreateRequest(call, isYes: true) with { Found = shown.Found ?? string.Empty };
+        var asked = FindAsked(shown, request);
+        if (asked.Length > 0 && !Consent.IsGiven(call.Parsed, $"{string.Join(' ', asked.Select(Explain))} Accept?"))
+        {
+            throw new CtlFailure("No offer was accepted.");
+        }
+
+        if (asked.Length is 0 && request.Offers is null)
         {
             return NothingFound;
         }
 
-        if (!Consent.IsGiven(call.Parsed, $"{Question(shown)} Update these too?"))
+        var after = (await call.Post<CoverageView>(Path, Body.Of(request))).Value;
+        var accepted = asked.ExceptBy(after.Offers.Select(offer => offer.Name), offer => offer.Name).ToArray();
+        if (accepted.Length is 0)
         {
-            throw new CtlFailure("They stay left out.");
+            return null;
         }
 
-        var after = await call.Post<CoverageView>(Path, Body.Of(new CoverageRequest(Update: true) { Found = shown.Found }));
-        var done = $"Updates are allowed for {shown.Found}.";
-        return ForAgents(after.Value) is { } cure ? $"{done} {cure} {CoverageView.AllowLine}" : done;
+        var done = $"Accepted: {string.Join("; ", accepted.Select(offer => offer.Title))}.";
+        return ForAgents(after) is { } advice ? $"{done} {advice} {CoverageView.AllowLine}" : done;
     }
 
     private static async Task<string?> Decline(Invocation call)
     {
-        var after = await call.Post<CoverageView>(Path, Body.Of(new CoverageRequest(Update: false)));
-        return call.Server.HasSaidNotice ? null : $"Left out: {after.Value.Found}.";
+        var request = CreateRequest(call, isYes: false);
+        var declined = FindAsked((await call.Post<CoverageView>(Path, Body.Of(request))).Value, request);
+        return declined.Length is 0 ? null : $"Declined: {string.Join("; ", declined.Select(offer => offer.Title))}.";
     }
 
-    private static string Question(CoverageView coverage)
+    private static CoverageRequest CreateRequest(Invocation call, bool isYes)
     {
-        var schedules = coverage.Schedules is [] ? null : $" These schedules get the sources: {string.Join(", ", coverage.Schedules)}.";
-        return $"Not updated: {coverage.Found}. A yes allows this. {string.Join(' ', coverage.Allows)}{schedules}";
+        var typed = call.Parsed.GetValue(Names) ?? [];
+        if (typed.Length is 0)
+        {
+            return new(isYes);
+        }
+
+        var names = typed.SelectMany(text => text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+            .Select(name => name.ToLowerInvariant().Replace('-', '_'));
+        return new() { Offers = names.Distinct().ToDictionary(name => name, _ => isYes) };
     }
+
+    private static Offer[] FindAsked(CoverageView coverage, CoverageRequest request)
+    {
+        if (request.Offers is { } named)
+        {
+            return [.. coverage.Offers.Where(offer => named.ContainsKey(offer.Name))];
+        }
+
+        var covered = ListOffers(coverage).Where(offer => coverage.Offers.Count is 0 || OfferNames.Unnamed.Contains(offer.Name));
+        return [.. covered.Where(offer => !offer.IsDeclined || !coverage.IsOpen)];
+    }
+
+    // A server of an earlier release asks one question about everything.
+    private static IReadOnlyList<Offer> ListOffers(CoverageView coverage)
+    {
+        if (coverage.Offers.Count is 0 && coverage.Found is { } found)
+        {
+            return [new("Without a name", $"Update {found}", found, coverage.Allows) { IsDeclined = !coverage.IsOpen }];
+        }
+
+        return coverage.Offers;
+    }
+
+    private static string Explain(Offer offer) => $"{offer.Title}. {string.Join(' ', offer.Allows)}";
 
     private static string? ForAgents(CoverageView coverage)
     {

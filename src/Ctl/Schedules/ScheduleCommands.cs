@@ -186,7 +186,7 @@ internal static class ScheduleCommands
         fields.Flag("--remove-old-kernels", "Have the schedule for nodes remove the kernels that apt no longer needs.",
             true, nameof(PresetRequest.RemoveOldKernels));
         const string Homelab = "guests on Sunday at 3; nodes on the first Saturday, with approval.";
-        return fields.AddTo(NamedThings.Plain("preset", $"Set up a homelab: {Homelab}", async call =>
+        return fields.AddTo(NamedThings.Plain("preset", $"An older form of nannyctl setup: {Homelab}", async call =>
         {
             var request = new Body<PresetRequest>(fields.Read(call.Parsed));
             var restarts = (bool?)request[preset => preset.RestartGuests] is true ? " Guests with outdated libraries reboot from 4 on." : null;

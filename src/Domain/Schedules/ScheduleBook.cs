@@ -32,9 +32,37 @@ public sealed record ScheduleBook
     /// <summary>The keys to the calendar feed, one for each person who has one.</summary>
     public IReadOnlyList<Subscription> Subscriptions { get; init; } = [];
 
-    /// <summary>Whether VMs, and each source beside packages, are to be updated too; null while nobody has answered that.</summary>
+    /// <summary>The owner's answers, by the name of the offer; null while there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, bool>? Answers { get; init; }
+
+    /// <summary>The offers that were declined individually, which only a request that names them can accept; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? DeclinedByName { get; init; }
+
+    /// <summary>Adds or replaces schedules and records individual answers, or refuses all of it.</summary>
+    public Outcome<ScheduleBook> WithAll(IEnumerable<Schedule> schedules, IReadOnlyDictionary<string, bool> answers)
+    {
+        var book = this;
+        foreach (var (name, isYes) in answers)
+        {
+            var others = (book.DeclinedByName ?? []).Except([name]);
+            book = book.WithAnswer([name], isYes) with { DeclinedByName = [.. isYes ? others : others.Append(name)] };
+        }
+
+        foreach (var schedule in schedules)
+        {
+            var next = book.With(schedule);
+            if (next.IsRefused)
+            {
+                return next;
+            }
+
+            book = next.Value;
+        }
+
+        return book;
+    }
 
     /// <summary>Notes one answer for some keys of <see cref="Answers"/>.</summary>
     public ScheduleBook WithAnswer(IEnumerable<string> keys, bool isYes)

@@ -14,21 +14,11 @@ using NannyOrleans.Readers;
 namespace NannyOrleans.Domain.Settings;
 
 /// <summary>
-/// One question for all that was found in guests and is not updated: VMs, images and helper scripts, the reboot of the server's own
-/// guest, reverts, the removal of old kernels, and nightly security updates. Decides what a yes sets. What a user has set for a guest, a
-/// group or all is never asked about, and never changed.
+/// Finds the offers to an installation, and decides what accepting each one sets. What a user has set for a guest, a group or all is
+/// never asked about, and never changed.
 /// </summary>
 public sealed class Coverage
 {
-    /// <summary>The key of VMs in <see cref="ScheduleBook.Answers"/>. Sources have their names as keys.</summary>
-    public const string Vms = "vm";
-
-    /// <summary>The key of reverts in <see cref="ScheduleBook.Answers"/>.</summary>
-    public const string Revert = "revert";
-
-    /// <summary>The key of old kernels in <see cref="ScheduleBook.Answers"/>, and the option of a schedule.</summary>
-    public const string OldKernels = "remove_old_kernels";
-
     /// <summary>The name of the schedule for nightly security updates.</summary>
     public const string NightlyName = "security";
 
@@ -63,7 +53,7 @@ public sealed class Coverage
 
         // After a yes, a schedule without the option is a person's choice.
         var undecided = book.Schedules.Where(schedule => schedule is { RestartsOldCode: true, RebootsServer: null }).ToArray();
-        var mayAsk = undecided is not [] && AnswerTo(OldCodeRestarts.ServerOption) is not true;
+        var mayAsk = undecided is not [] && AnswerTo(OfferNames.ServerReboot) is not true;
         servers = [.. guests.Where(member => mayAsk && isServer?.Invoke(member.Target) is true)];
         SkippingServer = [.. undecided.Where(schedule => RunTargets.Chosen(schedule, servers).Any())];
     }
@@ -72,7 +62,8 @@ public sealed class Coverage
     public IReadOnlyList<Schedule> SkippingServer { get; }
 
     /// <summary>The repeating rolling updates that have not decided about old kernels, which a yes has them remove.</summary>
-    public IReadOnlyList<Schedule> KeepingKernels => AnswerTo(OldKernels) is true ? [] : [.. book.Schedules.Where(IsUndecidedOnKernels)];
+    public IReadOnlyList<Schedule> KeepingKernels =>
+        AnswerTo(OfferNames.OldKernels) is true ? [] : [.. book.Schedules.Where(IsUndecidedOnKernels)];
 
     /// <summary>
     /// The schedule whose guests get nightly security updates after a yes; null if there is none. Several schedules for guests, or one
@@ -82,7 +73,7 @@ public sealed class Coverage
     {
         get
         {
-            if (AnswerTo(NightlyRuns.Option) is true || book.Find(NightlyName) is not null
+            if (AnswerTo(OfferNames.Nightly) is true || book.Find(NightlyName) is not null
                 || book.Schedules.Where(schedule => schedule.Action is ScheduleAction.PatchGuests).ToArray() is not [var only])
             {
                 return null;
@@ -98,60 +89,21 @@ public sealed class Coverage
     public IReadOnlyDictionary<string, Protection>? Protections { get; init; }
 
     /// <summary>True when updates are protected, but nobody has decided about reverts, which a yes turns on for all machines.</summary>
-    public bool LacksReverts => Protections is not null && AnswerTo(Revert) is not true
+    public bool LacksReverts => Protections is not null && AnswerTo(OfferNames.Revert) is not true
         && Protections.Values.Any(protection => protection.Saves()) && Protections.Values.All(protection => protection.Revert is null);
 
-    /// <summary>What is not updated, such as <c>1 VM, 2 Compose projects, 1 helper script</c>; null when there is nothing.</summary>
-    public string? Found
-    {
-        get
-        {
-            var parts = sources.Select(source =>
-                Wording.Count(source.Guests.Sum(member => FoundSources.Count(member, source.Kind)), source.Kind.FoundNoun!));
-            if (vms is not [])
-            {
-                parts = parts.Prepend(Wording.Count(vms.Length, "VM"));
-            }
+    /// <summary>The offers that apply and are not accepted yet, including the declined ones.</summary>
+    public IReadOnlyList<Offer> Offers =>
+        field ??= [.. FindOffers().Select(offer => offer with { IsDeclined = AnswerTo(offer.Name) is false })];
 
-            if (SkippingServer is not [])
-            {
-                parts = parts.Append("1 NannyOrleans server (reboot after updates)");
-            }
+    /// <summary>The offers that a request without names answers.</summary>
+    public IReadOnlyList<Offer> UnnamedOffers => [.. Offers.Where(offer => OfferNames.Unnamed.Contains(offer.Name))];
 
-            if (LacksReverts)
-            {
-                parts = parts.Append("all machines (revert of bad updates)");
-            }
+    /// <summary>What <see cref="UnnamedOffers"/> apply to, such as <c>1 VM, 1 helper script</c>; null when there are none.</summary>
+    public string? Found => UnnamedOffers.Count is 0 ? null : string.Join(", ", UnnamedOffers.Select(offer => offer.Found));
 
-            if (KeepingKernels is not [])
-            {
-                parts = parts.Append("all nodes (removal of old kernels)");
-            }
-
-            if (LackingNightly is not null)
-            {
-                parts = parts.Append("all guests (security updates every night)");
-            }
-
-            return Asked is [] ? null : string.Join(", ", parts);
-        }
-    }
-
-    /// <summary>The keys that an answer is stored under.</summary>
-    public string[] Asked =>
-    [
-        .. sources.Select(source => source.Kind.Name)
-            .Concat(vms is [] ? [] : [Vms])
-            .Concat(SkippingServer is [] ? [] : [OldCodeRestarts.ServerOption])
-            .Concat(LacksReverts ? [Revert] : [])
-            .Concat(KeepingKernels is [] ? [] : [OldKernels])
-            .Concat(LackingNightly is null ? [] : [NightlyRuns.Option]),
-    ];
-
-    /// <summary>True when something was found to whose kind nobody has said no.</summary>
-    public bool IsOpen => Asked.Any(key => AnswerTo(key) is not false);
-
-    private FleetMember[] WithHelperScripts => [.. sources.Where(source => source.Kind.NeedsCommands).SelectMany(source => source.Guests)];
+    /// <summary>True when one of <see cref="UnnamedOffers"/> has no answer.</summary>
+    public bool IsOpen => UnnamedOffers.Any(offer => !offer.IsDeclined);
 
     /// <summary>The sources of a new schedule for all guests: packages, and those that a person has said yes to.</summary>
     public static string[] AgreedSources(ScheduleBook book)
@@ -160,66 +112,17 @@ public sealed class Coverage
         return [SourceName.Packages, .. agreed];
     }
 
-    /// <summary>Says what a yes allows, one paragraph for each kind of thing.</summary>
-    public IEnumerable<string> Allows()
-    {
-        if (vms is not [])
-        {
-            yield return $"Hosts run updates as root in Linux VMs, through their QEMU guest agents: {Names(vms)}, and each later VM.";
-        }
-
-        foreach (var source in sources.Where(source => source.Kind.AsksRegistries))
-        {
-            yield return $"{source.Kind.Title} are pulled from their registries, such as Docker Hub, and their containers are restarted: "
-                + $"in {Names(source.Guests)}, and in each later guest.";
-        }
-
-        if (WithHelperScripts is [_, ..] helped)
-        {
-            yield return $"The community's helper scripts are downloaded and run as root in {Names(helped)}. Nobody has signed or checked "
-                + "them. For new versions, the server asks GitHub or the application's forge, and the guest may ask npm or PyPI.";
-        }
-
-        if (WithHelperScripts.Where(IsPrivileged).ToArray() is [_, ..] privileged)
-        {
-            yield return $"In a privileged container, a script can take over the host: {Names(privileged)}.";
-        }
-
-        if (LacksReverts)
-        {
-            yield return "Before each update, the machine downloads or rebuilds the installed versions and keeps them for a few days. If "
-                + "the update breaks a service, that service is restarted, and the packages at fault are reverted without losing data.";
-        }
-
-        if (LackingNightly is { } weekly)
-        {
-            yield return $"A new schedule, {NightlyName}, installs security updates every night on the guests of {weekly.Name}, two hours "
-                + "before its time of day. It reboots nothing, keeps the weekly restore points, and reuses the weekly backups.";
-        }
-
-        foreach (var schedule in KeepingKernels)
-        {
-            yield return $"The schedule {schedule.Name} removes the kernels that apt no longer needs and that are older than the running "
-                + "one.";
-        }
-
-        foreach (var schedule in SkippingServer)
-        {
-            yield return $"The schedule {schedule.Name} also reboots {Names(servers)}, which the server runs in, when it uses outdated "
-                + "libraries. That guest goes last, and the dashboard is unavailable until it has booted.";
-        }
-    }
-
-    /// <summary>The guest settings that a yes stores, by scope. It only fills fields that no scope of a guest has.</summary>
-    public Dictionary<string, GuestSettings> SettingsOfYes()
+    /// <summary>The guest settings that some accepted offers store, by scope. It only fills fields that no scope of a guest has.</summary>
+    public Dictionary<string, GuestSettings> SettingsOfYes(IReadOnlyCollection<string> accepted)
     {
         var changed = new Dictionary<string, GuestSettings>();
-        if (vms is not [])
+        if (vms is not [] && accepted.Contains(OfferNames.Vms))
         {
             changed[ProtectionScopes.Default] = Stored(ProtectionScopes.Default) with { GuestAgent = GuestAgentUse.Updates };
         }
 
-        foreach (var member in WithHelperScripts)
+        var withCommands = sources.Where(source => source.Kind.NeedsCommands && accepted.Contains(source.Kind.Name));
+        foreach (var member in withCommands.SelectMany(source => source.Guests))
         {
             var scope = GuestScopes.Own(member.Target)[0];
             var merged = SettingsOf(member);
@@ -238,14 +141,14 @@ public sealed class Coverage
         return changed;
     }
 
-    /// <summary>The schedules that a yes changes, each with all its sources.</summary>
-    public IEnumerable<(Schedule Schedule, string[] Sources)> SchedulesOfYes()
+    /// <summary>The schedules that some accepted offers add sources to, each with all its sources.</summary>
+    public IEnumerable<(Schedule Schedule, string[] Sources)> SchedulesOfYes(IReadOnlyCollection<string> accepted)
     {
         foreach (var schedule in book.Schedules.Where(InstallsAllUpdates))
         {
             var own = schedule.Patch.SourceNames();
             var added = sources.Where(source => source.Guests.Any(member => Selects(schedule, member)))
-                .Select(source => source.Kind.Name).Except(own).ToArray();
+                .Select(source => source.Kind.Name).Intersect(accepted).Except(own).ToArray();
             if (added is not [])
             {
                 yield return (schedule, [.. own, .. added]);
@@ -272,12 +175,83 @@ public sealed class Coverage
     private static bool IsUndecidedOnKernels(Schedule schedule) =>
         schedule is { Action: ScheduleAction.Campaign, Campaign.Mode: PatchMode.Apply, IsExploitedOnly: false }
         && OneTime.Parse(schedule.When) is null
-        && !schedule.Options.Contains($"\"{OldKernels}\":", StringComparison.OrdinalIgnoreCase);
+        && ScheduleSwitch.RemoveOldKernels.Read(schedule) is null;
 
     private static bool IsPrivileged(FleetMember member) => member.Target.Guest is { Type: GuestType.Lxc, Seen.Unprivileged: false };
 
     private static string Names(FleetMember[] members) =>
         Wording.AndMore(string.Join(", ", members.Take(MostNamed).Select(member => member.Name)), members.Length - MostNamed);
+
+    private static IEnumerable<string> Explain(FoundSource source)
+    {
+        if (source.Kind.AsksRegistries)
+        {
+            yield return $"{source.Kind.Title} are pulled from their registries, such as Docker Hub, and their containers are restarted: "
+                + $"in {Names(source.Guests)}, and in each later guest.";
+        }
+
+        if (!source.Kind.NeedsCommands)
+        {
+            yield break;
+        }
+
+        yield return $"The community's helper scripts are downloaded and run as root in {Names(source.Guests)}. Nobody has signed or "
+            + "checked them. For new versions, the server asks GitHub or the application's forge, and the guest may ask npm or PyPI.";
+        var privileged = source.Guests.Where(IsPrivileged).ToArray();
+        if (privileged.Length > 0)
+        {
+            yield return $"In a privileged container, a script can take over the host: {Names(privileged)}.";
+        }
+    }
+
+    private IEnumerable<Offer> FindOffers()
+    {
+        if (vms.Length > 0)
+        {
+            var count = Wording.Count(vms.Length, "VM");
+            var allows = $"Hosts run updates as root in Linux VMs, through their QEMU guest agents: {Names(vms)}, and each later VM.";
+            yield return new(OfferNames.Vms, $"Update {count}", count, [allows]);
+        }
+
+        foreach (var source in sources)
+        {
+            var count = Wording.Count(source.Guests.Sum(member => FoundSources.Count(member, source.Kind)), source.Kind.FoundNoun!);
+            var verb = source.Kind.NeedsCommands ? "Run" : "Update";
+            yield return new(source.Kind.Name, $"{verb} {count}", count, [.. Explain(source)]);
+        }
+
+        if (SkippingServer.Count > 0)
+        {
+            var allows = SkippingServer.Select(schedule =>
+                $"The schedule {schedule.Name} also reboots {Names(servers)}, which the server runs in, when it uses outdated "
+                + "libraries. That guest goes last, and the dashboard is unavailable until it has booted.");
+            yield return new(
+                OfferNames.ServerReboot, "Reboot the server's own guest", "1 NannyOrleans server (reboot after updates)", [.. allows]);
+        }
+
+        if (LacksReverts)
+        {
+            const string Allows = "Before each update, the machine downloads or rebuilds the installed versions and keeps them for a few "
+                + "days. If the update breaks a service, that service is restarted, and the packages at fault are reverted without losing "
+                + "data.";
+            yield return new(OfferNames.Revert, "Revert bad updates", "all machines (revert of bad updates)", [Allows]);
+        }
+
+        if (KeepingKernels.Count > 0)
+        {
+            var allows = KeepingKernels.Select(schedule =>
+                $"The schedule {schedule.Name} removes the kernels that apt no longer needs and that are older than the running one.");
+            yield return new(OfferNames.OldKernels, "Remove old kernels", "all nodes (removal of old kernels)", [.. allows]);
+        }
+
+        if (LackingNightly is { } weekly)
+        {
+            var allows = $"A new schedule, {NightlyName}, installs security updates every night on the guests of {weekly.Name}, two hours "
+                + "before its time of day. It reboots nothing, keeps the weekly restore points, and reuses the weekly backups.";
+            yield return new(
+                OfferNames.Nightly, "Install security updates every night", "all guests (security updates every night)", [allows]);
+        }
+    }
 
     private bool IsUndecidedVm(FleetMember member)
     {

@@ -20,6 +20,9 @@ public static class UpdateSourceList
     /// <summary>Those that a check of packages looks for.</summary>
     public static IReadOnlyList<UpdateSourceKind> FoundByCheck => listed.FoundByCheck;
 
+    /// <summary>The sources that an answer without names covers. A later source must not be added.</summary>
+    public static IReadOnlyList<string> OfferedUnnamed { get; } = [ComposeImages.Name, PodmanImages.Name, CommandApplications.Name];
+
     /// <summary>How people write the items of images and applications.</summary>
     public static IReadOnlyList<ItemPrefix> ItemPrefixes => listed.ItemPrefixes;
 

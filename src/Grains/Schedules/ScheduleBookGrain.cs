@@ -24,6 +24,10 @@ public interface IScheduleBookGrain : IGrainWithIntegerKey
     [Alias("Put")]
     Task<Refusal?> Put(Schedule schedule);
 
+    /// <inheritdoc cref="ScheduleBook.WithAll"/>
+    [Alias("PutAll")]
+    Task<Refusal?> PutAll(Schedule[] schedules, Dictionary<string, bool> answers);
+
     /// <inheritdoc cref="ScheduleBook.Without"/>
     [Alias("Remove")]
     Task<Refusal?> Remove(Schedule schedule);
@@ -92,6 +96,8 @@ internal sealed class ScheduleBookGrain(
     public Task<ScheduleBook?> Changed(long revision) => Task.FromResult(Book.Revision == revision ? null : Book);
 
     public Task<Refusal?> Put(Schedule schedule) => Store(Book.With(schedule));
+
+    public Task<Refusal?> PutAll(Schedule[] schedules, Dictionary<string, bool> answers) => Store(Book.WithAll(schedules, answers));
 
     public Task<Refusal?> Remove(Schedule schedule) => Store(Book.Without(schedule));
 

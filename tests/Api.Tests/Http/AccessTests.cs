@@ -105,6 +105,7 @@ public sealed class AccessTests(SharedServer shared)
         ["GET /api/schedules/{name}/runs/{id}"] = "view",
         ["POST /api/schedules/{name}/runs/{id}/approve"] = "approve",
         ["POST /api/schedules/{name}/runs/{id}/reject"] = "approve",
+        ["POST /api/presets/recommended"] = "operate",
         ["POST /api/presets/homelab"] = "operate",
         ["GET /api/coverage"] = "administer everywhere",
         ["POST /api/coverage"] = "administer everywhere",

@@ -18,8 +18,8 @@ public sealed class CoverageTests
         await fleet.AddCluster(1, Guest("kuma"), Guest("later"), vm);
         await Finds("kuma");
 
-        Assert.Contains("Not updated: 1 VM, 1 helper script.", await fleet.Ctl("coverage"));
-        Assert.Contains("Left out: 1 VM, 1 helper script.", await fleet.Ctl("coverage", "decline"));
+        Assert.Matches("(?s)vm: Update 1 VM.*application: Run 1 helper script", await fleet.Ctl("coverage"));
+        Assert.Contains("Declined: Update 1 VM; Run 1 helper script.", await fleet.Ctl("coverage", "decline"));
         Assert.False(Read<CoverageView>(await admin.Get("/api/coverage")).IsOpen);
         Assert.Equal("[]", (await admin.Get("/api/guest-settings")).Body);
 

@@ -12,7 +12,7 @@ using static NannyOrleans.Domain.Tests.Some;
 
 namespace NannyOrleans.Domain.Tests.Schedules;
 
-/// <summary>The one question about VMs, images and helper scripts, and what schedules say of their guests.</summary>
+/// <summary>The offers, and what schedules say of their guests.</summary>
 public sealed class CoverageTests
 {
     private static readonly OsRelease Debian = new("debian", [], "13", "Debian GNU/Linux 13 (trixie)");
@@ -21,6 +21,7 @@ public sealed class CoverageTests
     private static readonly FleetMember Shop = Member(Container(101, "shop"), "compose", "compose:a/web", "compose:a/db", "compose:b/web");
     private static readonly FleetMember Kuma = Member(Container(102, "kuma"), "application");
     private static readonly FleetMember[] Fleet = [Db, Shop, Kuma, Member(Container(103, "plain"))];
+    private static readonly string[] All = [.. OfferNames.All];
     private static readonly ScheduleBook Sundays = new() { Schedules = [Scheduled.Daily] };
 
     [Fact]
@@ -35,9 +36,9 @@ public sealed class CoverageTests
                 ["default"] = new() { GuestAgent = GuestAgentUse.Updates },
                 [Kuma.Target.Id] = new() { AllowCommands = true, AskForges = true },
             },
-            coverage.SettingsOfYes());
-        Assert.Equal(["packages", "compose", "application"], Assert.Single(coverage.SchedulesOfYes()).Sources);
-        Assert.Matches("as root in Linux VMs.*db.*Docker Hub.*shop.*as root in kuma.*GitHub", string.Join(' ', coverage.Allows()));
+            coverage.SettingsOfYes(All));
+        Assert.Equal(["packages", "compose", "application"], Assert.Single(coverage.SchedulesOfYes(All)).Sources);
+        Assert.Matches("as root in Linux VMs.*db.*Docker Hub.*shop.*as root in kuma.*GitHub", string.Join(' ', Allows(coverage)));
         Assert.Equal(["pve1"], coverage.AgentsWithoutCommands());
     }
 
@@ -48,7 +49,7 @@ public sealed class CoverageTests
     public void The_removal_of_old_kernels_is_offered_until_somebody_decides(string options, bool? answer, bool isOpen)
     {
         var hosts = Scheduled.Daily with { Action = ScheduleAction.Campaign, Campaign = new(PatchMode.Apply, "admin"), Options = options };
-        var answers = answer is { } given ? new Dictionary<string, bool> { [Coverage.OldKernels] = given } : null;
+        var answers = answer is { } given ? new Dictionary<string, bool> { [OfferNames.OldKernels] = given } : null;
 
         Assert.Equal(isOpen, new Coverage([], null, new() { Schedules = [hosts], Answers = answers }).IsOpen);
     }
@@ -80,29 +81,66 @@ public sealed class CoverageTests
     public void After_a_yes_nothing_is_left_to_ask_and_a_later_schedule_gets_the_sources()
     {
         var first = new Coverage(Fleet, null, new());
-        var book = new ScheduleBook().WithAnswer(first.Asked, isYes: true);
-        var second = new Coverage(Fleet, first.SettingsOfYes(), book);
+        var book = new ScheduleBook().WithAnswer(Names(first), isYes: true);
+        var second = new Coverage(Fleet, first.SettingsOfYes(All), book);
 
         Assert.Equal((null, false), (second.Found, second.IsOpen));
-        Assert.Empty(second.SettingsOfYes());
+        Assert.Empty(second.SettingsOfYes(All));
         Assert.Equal(["packages", "compose", "application"], Coverage.AgreedSources(book));
 
         // A person has taken the sources out again.
-        Assert.Empty(new Coverage(Fleet, first.SettingsOfYes(), book with { Schedules = Sundays.Schedules }).SchedulesOfYes());
+        Assert.Empty(new Coverage(Fleet, first.SettingsOfYes(All), book with { Schedules = Sundays.Schedules }).SchedulesOfYes(All));
 
-        var later = new Coverage([.. Fleet, Member(Container(104, "new"), "application")], first.SettingsOfYes(), book);
+        var later = new Coverage([.. Fleet, Member(Container(104, "new"), "application")], first.SettingsOfYes(All), book);
         Assert.Equal(("1 helper script", true), (later.Found, later.IsOpen));
     }
 
     [Fact]
     public void A_no_is_remembered_for_the_kinds_that_were_asked_about()
     {
-        var book = Sundays.WithAnswer(new Coverage([Shop, Kuma], null, Sundays).Asked, isYes: false);
+        var book = Sundays.WithAnswer(Names(new Coverage([Shop, Kuma], null, Sundays)), isYes: false);
 
         Assert.False(new Coverage([Shop, Kuma], null, book).IsOpen);
         Assert.Empty(new Coverage([Shop, Kuma], null, book).AgentsWithoutCommands());
         Assert.Equal(["packages"], Coverage.AgreedSources(book));
         Assert.True(new Coverage(Fleet, null, book).IsOpen);
+    }
+
+    [Theory]
+    [InlineData("revert", 0, "")]
+    [InlineData("vm", 1, "")]
+    [InlineData("compose", 0, "packages compose")]
+    [InlineData("application", 1, "packages application")]
+    public void Accepting_one_offer_sets_nothing_of_another(string name, int scopes, string sources)
+    {
+        var coverage = new Coverage(Fleet, null, Sundays);
+
+        Assert.Equal(scopes, coverage.SettingsOfYes([name]).Count);
+        Assert.Equal(sources, string.Join(' ', coverage.SchedulesOfYes([name]).SelectMany(change => change.Sources)));
+    }
+
+    [Fact]
+    public void A_yes_without_names_never_gains_an_offer()
+    {
+        Offer[] offers = [.. All.Append("later").Select(name => new Offer(name, name, name, []))];
+
+        Assert.Equal(
+            ["application", "compose", "nightly", "podman", "reboot_server", "remove_old_kernels", "revert", "vm"],
+            OfferNames.ReadUnnamedYes(offers, new()).Keys.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void A_yes_without_names_takes_back_a_no_only_while_nothing_else_was_asked()
+    {
+        var book = Sundays.WithAnswer(["application"], isYes: false);
+        Assert.True(OfferNames.ReadUnnamedYes(new Coverage([Kuma], null, book).Offers, book)["application"]);
+
+        var answers = OfferNames.ReadUnnamedYes(new Coverage([Db, Kuma], null, book).Offers, book);
+        Assert.Equal(new() { ["vm"] = true, ["application"] = false }, answers);
+
+        // The same request comes a second time.
+        book = book.WithAll([], answers).Value!;
+        Assert.False(OfferNames.ReadUnnamedYes(new Coverage([Kuma], null, book).Offers, book)["application"]);
     }
 
     [Fact]
@@ -115,7 +153,7 @@ public sealed class CoverageTests
         };
 
         Assert.Null(new Coverage([Db, Kuma with { Groups = ["dmz"] }], scopes, Sundays).Found);
-        var changed = new Coverage([Db, Kuma], scopes, Sundays).SettingsOfYes();
+        var changed = new Coverage([Db, Kuma], scopes, Sundays).SettingsOfYes(All);
         Assert.Equal(new GuestSettings { AllowCommands = true }, Assert.Single(changed).Value);
     }
 
@@ -132,7 +170,7 @@ public sealed class CoverageTests
             daily with { Name = "once", When = OneTime.When(Noon.AddDays(1)) },
         ];
 
-        var changed = new Coverage(Fleet, null, new() { Schedules = [.. careful, daily] }).SchedulesOfYes();
+        var changed = new Coverage(Fleet, null, new() { Schedules = [.. careful, daily] }).SchedulesOfYes(All);
 
         Assert.Equal([daily.Name], changed.Select(change => change.Schedule.Name));
     }
@@ -155,7 +193,7 @@ public sealed class CoverageTests
     {
         var coverage = new Coverage([Member(Container(102, "kuma") with { Unprivileged = false }, "application")], null, Sundays);
 
-        Assert.Contains("In a privileged container, a script can take over the host: kuma.", coverage.Allows());
+        Assert.Contains("In a privileged container, a script can take over the host: kuma.", Allows(coverage));
     }
 
     [Fact]
@@ -200,6 +238,10 @@ public sealed class CoverageTests
         Assert.Equal(
             new() { Method = after, KeepDays = 9, Revert = stored is null ? true : null }, ProtectionScopes.TurnedOn(scopes)["default"]);
     }
+
+    private static IEnumerable<string> Allows(Coverage coverage) => coverage.Offers.SelectMany(offer => offer.Allows);
+
+    private static IEnumerable<string> Names(Coverage coverage) => coverage.Offers.Select(offer => offer.Name);
 
     private static GuestSeen Vm(int vmid, string name) =>
         Container(vmid, name, "l26") with { Type = GuestType.Qemu, QemuAgent = true, Os = Debian };

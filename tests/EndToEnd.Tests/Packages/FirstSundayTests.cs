@@ -225,8 +225,8 @@ public sealed class FirstSundayTests : IDisposable
         await Click(Button("Set up"));
         await Shows("next run on Sun ");
         await Shows("1 VM, 1 Compose project, 1 helper script");
-        await Click(Button("Update these too"));
-        await Expect(Button("Update these too")).ToHaveCountAsync(0, new() { Timeout = patience });
+        await Click(Button("Turn on selected"));
+        await Expect(Button("Turn on selected")).ToHaveCountAsync(0, new() { Timeout = patience });
 
         // The other answer is one click too, and needs the internet.
         await Click(Button("Leave off"));

@@ -18,7 +18,7 @@ public sealed record FirstSteps(Protection Protection, IReadOnlyList<ScheduleVie
     public CoverageView? Coverage { get; init; }
 
     /// <summary>True when nothing that was found waits for an answer, or for a host's consent.</summary>
-    public bool HasDecidedOnCoverage => Coverage is { IsOpen: false, Agents: [] };
+    public bool HasDecidedOnCoverage => Coverage is { Agents: [] } && Coverage.Offers.All(offer => offer.IsDeclined);
 
     /// <summary>The hosts and machines on which nothing is updated, since they only watch.</summary>
     public IReadOnlyList<string> Watching => Coverage?.Watching ?? [];
@@ -48,8 +48,8 @@ public sealed record FirstSteps(Protection Protection, IReadOnlyList<ScheduleVie
         Schedules.OrderBy(schedule => schedule.Spec.Options?.ContainsKey(NightlyRuns.Option) is true)
             .FirstOrDefault(schedule => schedule is { Spec.Action: "patch-guests" or "patch-machines", Next: not null });
 
-    /// <summary>True when the steps after the first host are done.</summary>
-    public bool AreDone => HasSundays && HasDecidedOnCoverage && Targets.Count > 0 && HasDecidedOnAdvisories;
+    /// <summary>True when the setup is done. Offers don't count, because new ones keep coming.</summary>
+    public bool AreDone => HasSundays && Targets.Count > 0 && HasDecidedOnAdvisories;
 }
 
 /// <summary>A target of notifications, as far as the checklist needs it.</summary>

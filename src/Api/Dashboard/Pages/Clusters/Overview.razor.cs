@@ -238,13 +238,7 @@ public partial class Overview : IDisposable
         IsChecklistHidden ??= await ReadHidden();
         await Task.WhenAll(
             schedules, Read(protections, "/api/protections"), Read(targets, "/api/notifications/targets"),
-            Read(advisories, "/api/advisories"));
-
-        // That takes a look at the whole fleet, and only the checklist needs it.
-        if (AskedStart is "true" || IsChecklistHidden is false)
-        {
-            await Read(coverage, "/api/coverage");
-        }
+            Read(advisories, "/api/advisories"), Read(coverage, "/api/coverage"));
     }
 
     private static bool IsEmpty(FleetSummary fleet) => fleet is { Clusters: 0, Machines: 0 or null };

@@ -1,0 +1,41 @@
+using System.Globalization;
+using System.Text.Json;
+using NannyOrleans.Contracts.Schedules;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>The changes to schedules that both a setup and an accepted offer make.</summary>
+internal static class ScheduleEdits
+{
+    private static readonly string[] KeptAtNight = ["restart_services", "exclusions", "protection", "timeout_seconds", "wait_seconds"];
+
+    /// <summary>Sets an option, and replaces it under any other capitalisation.</summary>
+    public static ScheduleSpec WithOption<T>(this ScheduleSpec spec, string name, T value) =>
+        spec with { Options = new(ListOptionsExcept(spec, name)) { [name] = JsonSerializer.SerializeToElement(value) } };
+
+    public static ScheduleSpec TurnOn(this ScheduleSpec spec, ScheduleSwitch option) => spec.WithOption(option.Name, true);
+
+    public static ScheduleSpec WithSources(this ScheduleSpec spec, string[] names) =>
+        (spec with { Options = new(ListOptionsExcept(spec, "source")) }).WithOption("sources", names);
+
+    /// <summary>Creates the schedule that installs security updates every night on the guests of a weekly one.</summary>
+    public static ScheduleSpec CreateNightly(this ScheduleSpec weekly, TimeOnly weeklyTime)
+    {
+        var nightly = weekly with
+        {
+            Name = Coverage.NightlyName,
+            When = $"every day at {Format(weeklyTime.Add(-NightlyRuns.Lead))}",
+            WindowMinutes = (int)NightlyRuns.Lead.TotalMinutes,
+            DownloadHours = 0,
+            Options = new((weekly.Options ?? []).Where(option => KeptAtNight.Contains(option.Key, StringComparer.OrdinalIgnoreCase))),
+        };
+        return nightly.WithOption("security_only", true).TurnOn(ScheduleSwitch.Nightly);
+    }
+
+    public static string Format(TimeOnly time) => time.ToString("HH:mm", CultureInfo.InvariantCulture);
+
+    private static IEnumerable<KeyValuePair<string, JsonElement>> ListOptionsExcept(ScheduleSpec spec, string name) =>
+        (spec.Options ?? []).Where(option => !option.Key.Equals(name, StringComparison.OrdinalIgnoreCase));
+}

@@ -1,0 +1,80 @@
+using NannyOrleans.Contracts.Schedules;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>The first settings of an installation. Everything is off by default, so that the released preset gains nothing.</summary>
+internal sealed record Setup
+{
+    public const string Guests = "guests";
+
+    /// <summary>The one definition of the recommended setup. A new member that is on here also needs an <see cref="Offer"/>.</summary>
+    public static readonly Setup Recommended =
+        new() { Protect = true, NightlySecurity = true, RemoveOldKernels = true, RebootServer = true };
+
+    private const string Nodes = "hosts";
+    private const string Reboots = "restarts";
+
+    /// <summary>The day of the guests' weekly update.</summary>
+    public DayOfWeek Day { get; init; } = DayOfWeek.Sunday;
+
+    public TimeOnly Time { get; init; } = new(3, 0);
+
+    /// <summary>Null for the server's.</summary>
+    public string? TimeZone { get; init; }
+
+    /// <summary>True for a snapshot or backup before each update, and reverts.</summary>
+    public bool Protect { get; init; }
+
+    public bool NightlySecurity { get; init; }
+
+    public bool RemoveOldKernels { get; init; }
+
+    public bool RebootGuests { get; init; }
+
+    /// <summary>True when <see cref="RebootGuests"/> includes the server's own guest.</summary>
+    public bool RebootServer { get; init; }
+
+    /// <summary>Nodes are updated on the weekday before the guests, so that their windows never overlap.</summary>
+    public DayOfWeek NodeDay => ShiftDay(-1);
+
+    public static bool CreatesSchedule(string name) => name is Guests or Nodes or Reboots or Coverage.NightlyName;
+
+    /// <summary>Lists the schedules, each with a sentence that describes it.</summary>
+    /// <param name="sources">The sources of the guests' weekly update.</param>
+    public IEnumerable<(ScheduleSpec Spec, string Text)> ListSchedules(string[] sources)
+    {
+        var time = ScheduleEdits.Format(Time);
+        var guests = Create(Guests, "patch-guests", $"every {Day} at {time}").WithOption("restart_services", true);
+        yield return (
+            sources.Length > 1 ? guests.WithSources(sources) : guests,
+            $"Guests are updated {guests.When}, and services that use outdated libraries are restarted.");
+        if (NightlySecurity)
+        {
+            var nightly = guests.CreateNightly(Time);
+            yield return (nightly, $"Guests get their security updates {nightly.When}.");
+        }
+
+        var nodes = Create(Nodes, "campaign", $"first {NodeDay} at {time}") with { ApprovalHours = 18 };
+        var text = $"Nodes are updated on the first {NodeDay} of the month at {time}, after your approval.";
+        yield return RemoveOldKernels ? (nodes.TurnOn(ScheduleSwitch.RemoveOldKernels), $"{text} Old kernels are removed.") : (nodes, text);
+        if (RebootGuests)
+        {
+            var later = ScheduleEdits.Format(Time.AddHours(1, out var days));
+            var reboots = Create(Reboots, "reboot", $"every {ShiftDay(days)} at {later}").TurnOn(ScheduleSwitch.OldCode) with
+            {
+                WindowMinutes = 180,
+                Filter = "proxmox_role=='guest'",
+            };
+            yield return (
+                RebootServer ? reboots.TurnOn(ScheduleSwitch.RebootServer) : reboots,
+                $"Guests that still use outdated libraries are rebooted {reboots.When}.");
+        }
+    }
+
+    private ScheduleSpec Create(string name, string action, string when) =>
+        new() { Name = name, Action = action, When = when, TimeZone = TimeZone };
+
+    private DayOfWeek ShiftDay(int days) => (DayOfWeek)(((int)Day + days + 7) % 7);
+}

@@ -1,0 +1,91 @@
+using Microsoft.AspNetCore.Http.HttpResults;
+using NannyOrleans.Api.Accounts;
+using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.Schedules;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Sources;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Schedules;
+
+namespace NannyOrleans.Api.Schedules;
+
+/// <summary>Validates all parts of a <see cref="Setup"/> before any is stored, and then saves its schedules in one write.</summary>
+internal sealed class SetupPlan(
+    Setup setup, ScheduleBook stored, GroupsState groups, Requester who, IGrainFactory grains, UpdateSources sources, TimeProvider clock)
+{
+    private readonly List<Schedule> added = [];
+
+    /// <summary>The book with the schedules that were added so far.</summary>
+    public ScheduleBook Book { get; private set; } = stored;
+
+    public Dictionary<string, string[]> Errors { get; } = [];
+
+    public ProblemHttpResult? Problem { get; private set; }
+
+    public bool TurnsProtectionOn => ProtectsAll && groups.Protections.GetValueOrDefault(ProtectionScopes.Default)?.Method is null;
+
+    private bool ProtectsAll => setup.Protect && who.Rights.Everywhere.HasFlag(Powers.Operate);
+
+    /// <summary>Adds a schedule to the plan, unless it or an earlier one is refused.</summary>
+    public async Task Add(ScheduleSpec spec)
+    {
+        // An operator of some clusters can't set anything for all guests. A schedule's own method would replace each stored choice.
+        if (setup.Protect && !ProtectsAll && spec.Action is "patch-guests" && groups.Protections.Values.All(scope => scope.Method is null))
+        {
+            spec = spec.WithOption("protection", new { method = "snapshot-or-backup" });
+        }
+
+        var schedule = await spec.Read(Errors, before: null, Book, groups.Rules, who, grains, sources, clock);
+        if (Errors.Count > 0 || Problem is not null)
+        {
+            return;
+        }
+
+        var judged = await schedule.Judge(before: null, Book, who, grains);
+        Problem = judged.Problem;
+        if (judged.Next is { } next)
+        {
+            Book = next;
+            added.Add(schedule);
+        }
+    }
+
+    /// <summary>Stores the plan, together with the offers that the user has already declined by leaving them out.</summary>
+    public async Task<ProblemHttpResult?> Save(HttpContext http, string[] declined)
+    {
+        // Protection has another store. It goes first, because it starts no work, and no crash may leave a schedule without it.
+        if (TurnsProtectionOn && await new SettingWrites(http, grains, clock).TurnProtectionOn(who) is { } unprotected)
+        {
+            return unprotected;
+        }
+
+        if (added.Count is 0)
+        {
+            return null;
+        }
+
+        return (await grains.Book().PutAll([.. added], declined.ToDictionary(name => name, _ => false))).ToResult();
+    }
+
+    /// <summary>Warns that the guests will have no protection; null when they will.</summary>
+    public string? WarnIfUnprotected()
+    {
+        const string Off = "Protection is off: a guest without a setting of its own gets no snapshot, and a bad update is not rolled back.";
+        var scopes = TurnsProtectionOn ? ProtectionScopes.TurnedOn(groups.Protections) : groups.Protections;
+        var ofAll = scopes.GetValueOrDefault(ProtectionScopes.Default) ?? new();
+        var effective = Book.Find(Setup.Guests)?.Patch.Protection?.Over(ofAll) ?? ofAll;
+        if (effective.Saves())
+        {
+            return null;
+        }
+
+        if (effective.Method is not null)
+        {
+            return $"{Off} A user has chosen the method none, and that was not changed.";
+        }
+
+        return setup.Protect ? $"{Off} Ask an operator of all clusters to turn it on." : $"{Off} To turn it on: nannyctl setup";
+    }
+}
