@@ -43,7 +43,7 @@ internal sealed class HomelabDay(BenchServer server, CampaignLab lab, Webhook we
 
         await Send(HttpMethod.Put, "/api/notifications/targets/hook", $$"""{"kind":"webhook","url":"{{webhook.Url}}"}""");
         await Send(HttpMethod.Put, "/api/notifications/rules/all", """{"severity":"info","wait_seconds":1}""");
-        await Send(HttpMethod.Put, "/api/protections/default", """{"method":"snapshot"}""");
+        await Send(HttpMethod.Post, "/api/presets/recommended", """{"schedules":false}"""); // the day has a schedule of its own
         await Send(HttpMethod.Post, "/api/groups", """{"name":"db","filter":"proxmox_vmid<103","max_unavailable":1}""");
 
         // Without the lab's stopped VMs, which would use up the group's limit.

@@ -3,15 +3,14 @@ using System.Text.Json;
 
 namespace NannyOrleans.Bench.Patch;
 
-/// <summary>Updates guests with the schedules and the protection that the setup checklist creates.</summary>
+/// <summary>Updates guests with the schedules and the protection of the recommended setup.</summary>
 internal sealed class DefaultSetup(BenchServer server)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(20);
 
     public async Task Apply()
     {
-        var preset = new { time_zone = "UTC", nightly_security = true, protect = true, remove_old_kernels = true };
-        await Post("/api/presets/homelab", preset);
+        await Post("/api/presets/recommended", new { time_zone = "UTC" });
         await Post("/api/coverage", new { update = true });
     }
 

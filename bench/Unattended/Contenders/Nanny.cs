@@ -40,8 +40,7 @@ internal sealed class Nanny : IContender
         await pace.Begin();
         string[] lines =
         [
-            // FirstSundays.razor has these defaults. Its box for rebooting guests is not ticked.
-            $"nannyctl schedule preset --time-zone {Moment.Zone} --nightly-security --protect --remove-old-kernels",
+            $"nannyctl setup --time-zone {Moment.Zone} --yes",
             "nannyctl coverage accept --yes",
             "nannyctl advisories enable",
             $"nannyctl notification target set owner --kind webhook --address {outside.Url}/messages",
@@ -56,7 +55,7 @@ internal sealed class Nanny : IContender
         await Pass(clock.Now);
     }
 
-    // The preset's times. Act fails if the server does not start a run then.
+    // The setup's times. Act fails if the server does not start a run then.
     public IEnumerable<Moment> ListMoments(Scenario scenario)
     {
         foreach (var at in Moment.ListDaily(scenario, hour: 1))

@@ -1,6 +1,6 @@
 namespace NannyOrleans.Bench.Unattended.Nights;
 
-/// <summary>The commands that equal the dashboard's setup checklist. <c>FirstSundays.razor</c> has its defaults.</summary>
+/// <summary>The commands that equal the dashboard's setup checklist.</summary>
 internal static class Checklist
 {
     /// <param name="rebootsGuests">Ticks "Then reboot guests that still use outdated libraries", which is off by default.</param>
@@ -10,10 +10,10 @@ internal static class Checklist
         // The judge starts each run. No window may open by itself, and at 07:00 the next one is farthest away.
         var hoursBehindUtc = ((now.Hour - 7 + 12) % 24) - 12;
         var zone = $"Etc/GMT{hoursBehindUtc:+0;-0}";
-        var reboots = rebootsGuests ? "--restart-guests --reboot-server" : "";
+        var reboots = rebootsGuests ? "--reboot-guests" : "";
         return
         [
-            $"nannyctl schedule preset --time-zone {zone} --nightly-security --protect --remove-old-kernels {reboots}",
+            $"nannyctl setup --time-zone {zone} --yes {reboots}",
             $"nannyctl schedule set hosts --when 'first {now.AddDays(4).DayOfWeek} at 03:00'",
             "nannyctl coverage accept --yes",
             "nannyctl notification target set owner --kind webhook --address http://hooks.example.net:8025/",
