@@ -18,6 +18,8 @@ public sealed partial class ReleasedCommandsTests
     [InlineData("Agent", "nannyagent.0.1.0-83b182da.txt")]
     [InlineData("Ctl", "nannyctl.0.1.0-05759771.txt")]
     [InlineData("Agent", "nannyagent.0.1.0-05759771.txt")]
+    [InlineData("Ctl", "nannyctl.0.1.0-6d53e13e.txt")]
+    [InlineData("Agent", "nannyagent.0.1.0-6d53e13e.txt")]
     public async Task Commands_of_a_release_take_what_they_took_and_need_no_more(string project, string help)
     {
         var released = Shape(

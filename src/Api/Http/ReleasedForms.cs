@@ -40,13 +40,17 @@ internal static class ReleasedForms
             ],
             ["look_again_seconds", "never_restart"],
             ["keep_backups"],
+            ["revert"],
         ],
         ["AlertLimits"] =
         [
             ["load_percent", "memory_percent", "disk_percent", "minutes", "security_days", "other_days", "backup_days"],
             ["exploited_days"],
         ],
-        ["NotificationRule"] = [["severity", "targets", "digest", "time_zone", "wait_seconds", "kinds", "clusters", "groups"]],
+        ["NotificationRule"] =
+        [
+            ["severity", "targets", "digest", "time_zone", "wait_seconds", "kinds", "clusters", "groups"], [], [], ["group_recoveries"],
+        ],
         ["GuestSettings"] =
         [
             ["guest_agent", "allow_commands", "ask_forges", "applications", "before", "after"], [], ["ask_registries"],

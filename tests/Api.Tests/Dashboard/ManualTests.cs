@@ -78,10 +78,12 @@ public sealed partial class ManualTests
         Assert.Empty(places.Where(place => !Exists(place)).ToArray());
     }
 
-    [Fact]
-    public void Each_released_address_still_has_its_place()
+    [Theory]
+    [InlineData("0.1.0-05759771.txt")]
+    [InlineData("0.1.0-6d53e13e.txt")]
+    public void Each_released_address_still_has_its_place(string release)
     {
-        var released = File.ReadAllLines(Path.Combine(BuiltProgram.Repository, "tests", "Golden", "help", "0.1.0-05759771.txt"));
+        var released = File.ReadAllLines(Path.Combine(BuiltProgram.Repository, "tests", "Golden", "help", release));
 
         Assert.NotEmpty(released);
         Assert.Empty(released.Where(address => !Exists(address)).ToArray());

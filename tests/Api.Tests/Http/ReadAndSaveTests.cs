@@ -33,11 +33,11 @@ public sealed class ReadAndSaveTests(SharedServer shared)
             {"from":"2998-12-20","until":"2999-01-02","time_zone":"Europe/Berlin","clusters":["OWN"],"groups":["OWN"]}
             """),
         ["protection"] = new("/api/protections/{scope}", "group:OWN", """{"keep_days":9}""", """
-            {"method":"backup","keep_backups":2,"look_again_seconds":0,"never_restart":["vault"],
+            {"method":"backup","keep_backups":2,"look_again_seconds":0,"never_restart":["vault"],"revert":true,
              "probes":[{"url":"http://localhost/","status":204}]}
             """),
         ["guest settings"] = new("/api/guest-settings/{scope}", "group:OWN", """{"ask_forges":true}""", """
-            {"allow_commands":false,"ask_registries":true,"before":{"command":"true","timeout_seconds":9},
+            {"allow_commands":false,"ask_registries":true,"minimum_age_days":2,"before":{"command":"true","timeout_seconds":9},
              "applications":[{"name":"a","version_command":"v","update_command":"u","repository":"https://forge.example.org/a/b"}]}
             """),
         ["limit"] = new("/api/alerts/limits/{scope}", "group:OWN", """{"minutes":5}""", """{"security_days":2,"exploited_days":1}"""),
@@ -45,7 +45,8 @@ public sealed class ReadAndSaveTests(SharedServer shared)
             {"until":"7d","reason":"a","kinds":["exploited"],"clusters":["OWN"],"groups":["OWN"]}
             """),
         ["rule"] = new("/api/notifications/rules/{name}", "OWN", """{"wait_seconds":5}""", """
-            {"severity":"error","digest":"0 0 29 2 *","time_zone":"Europe/Berlin","clusters":["OWN"],"groups":["OWN"]}
+            {"severity":"error","digest":"0 0 29 2 *","time_zone":"Europe/Berlin","clusters":["OWN"],"groups":["OWN"],
+             "group_recoveries":true}
             """),
         ["mail target"] = new(Targets, "OWN", """{"to":"b@example.org"}""", $$"""
             {"kind":"mail","to":"a@example.org","server":"127.0.0.1:1","security":"tls","helo":"nanny.example.org",

@@ -15,6 +15,7 @@ public sealed class ReleasedApiTests(SharedServer shared)
     [InlineData("0.1.0-990dc8d.txt")]
     [InlineData("0.1.0-83b182da.txt")]
     [InlineData("0.1.0-05759771.txt")]
+    [InlineData("0.1.0-6d53e13e.txt")]
     public async Task Routes_parameters_fields_and_values_of_a_release_are_there_and_requests_need_no_more(string release)
     {
         var file = Path.Combine(AppContext.BaseDirectory, "Golden", "api", release);

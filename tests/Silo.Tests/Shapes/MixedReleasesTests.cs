@@ -32,7 +32,7 @@ public sealed class MixedReleasesTests(SharedSilo shared)
         [typeof(UpdateWatch)] = "Domain.Guests.Aftercare",
     };
 
-    public static TheoryData<string> Releases => ["0.1.0", "0.1.0-83b182da", "0.1.0-05759771"];
+    public static TheoryData<string> Releases => ["0.1.0", "0.1.0-83b182da", "0.1.0-05759771", "0.1.0-6d53e13e"];
 
     public static TheoryData<string> Names => [.. Stored.Samples.Keys];
 
