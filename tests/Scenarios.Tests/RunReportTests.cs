@@ -32,6 +32,8 @@ public sealed class RunReportTests : IAsyncLifetime
     [Fact]
     public async Task Two_runs_of_a_night_with_a_failure_each_send_one_report_also_across_a_crash()
     {
+        await fleet.Grains.Alerting().PutRule("problems", new() { Kinds = ["patch-failed", "schedule-missed"] });
+        await fleet.Grains.Alerting().PutRule("urgent", new() { Kinds = [AlertKind.Exploited], WaitSeconds = 0 });
         fleet.AtWork = work => Task.FromResult(work.Name is "dns");
         var first = await fleet.Add(fleet.Nightly("first") with { Filter = "tags=='first'" });
         var second = await fleet.Add(fleet.Nightly("second") with { Filter = "tags=='second'", When = "daily 04:00" });
@@ -50,10 +52,30 @@ public sealed class RunReportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_rule_with_a_short_wait_sends_a_failure_before_the_night_is_over_and_only_once()
+    {
+        await fleet.Grains.Alerting().PutRule("problems", new() { Kinds = ["patch-failed"] });
+        await fleet.Grains.Alerting().PutRule("urgent", new() { Kinds = ["patch-failed", "schedule-ran"], WaitSeconds = 0 });
+        fleet.AtWork = work => Task.FromResult(work.Name is not "db");
+        var first = await fleet.Add(fleet.Nightly("first") with { Filter = "name!='web'" });
+        var second = await fleet.Add(fleet.Nightly("second") with { Filter = "name=='web'", When = "daily 04:00" });
+
+        await Play(first);
+        await fleet.OpenAlerts("patch-failed");
+        await fleet.Pass(TimeSpan.FromSeconds(30));
+        Assert.Equal("patch-failed", Assert.Single(Assert.Single(Messages).Alerts).Kind);
+
+        await Play(second);
+        var report = (await AwaitMessages(2))[1];
+        Assert.Equal("Wednesday's updates failed on db", report.Title);
+        Assert.All(report.Alerts, alert => Assert.Equal("schedule-ran", alert.Kind));
+    }
+
+    [Fact]
     public async Task Guests_that_failed_together_and_recover_on_different_days_send_one_recovery_also_across_a_crash()
     {
         var byDefault = new AlertSettings().Rules["problems"];
-        await fleet.Grains.Alerting().PutRule("problems", byDefault with { Kinds = ["patch-failed"], WaitSeconds = 0 });
+        await fleet.Grains.Alerting().PutRule("problems", byDefault with { Kinds = ["patch-failed"] });
         var nightly = await fleet.Add(fleet.Nightly());
         fleet.AtWork = _ => Task.FromResult(false);
         await Play(nightly);

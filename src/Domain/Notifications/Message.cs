@@ -82,6 +82,30 @@ public sealed record Message(
     public DateTimeOffset? Beginning() =>
         Since ?? Alerts.Where(alert => alert.BeganAt != default).Min(alert => (DateTimeOffset?)alert.BeganAt);
 
+    /// <summary>
+    /// Takes the title and severity from the alerts if the report's title is about a machine that has none here, as when its outage has
+    /// already been sent. A program that receives both would otherwise attach the title to the wrong machine.
+    /// </summary>
+    public Message MatchTitleToAlerts()
+    {
+        if (Alerts is [] || Report?.Lines is not [var first, ..])
+        {
+            return this;
+        }
+
+        // A report's title is about its first topic, and only names machines that are down, have failed or were repaired.
+        var namesMachines = first.Topic is ReportTopic.Down or ReportTopic.Failed or ReportTopic.Repaired;
+        var named = Report.Lines.Where(line => line.Topic == first.Topic).Select(line => line.AgentId).OfType<string>();
+        if (!namesMachines || named.All(machine => Alerts.Any(alert => alert.Machine == machine)))
+        {
+            return this;
+        }
+
+        var worst = Alerts.MaxBy(alert => alert.Severity)!;
+        var title = Of(Id, [.. Alerts.Where(alert => alert.Kind == worst.Kind)]).Title;
+        return this with { Title = title, Severity = worst.Severity };
+    }
+
     /// <summary>The message without what its <see cref="Form"/> leaves out.</summary>
     public Message InItsForm()
     {

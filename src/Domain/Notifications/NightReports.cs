@@ -29,11 +29,14 @@ public sealed class NightReports(
     /// <summary>Without any runs, each alert is sent by itself.</summary>
     public static NightReports None { get; } = new([], [], new([], []), TimeSpan.Zero);
 
+    /// <summary>The target's rules, without its digests.</summary>
+    public IReadOnlyList<NotificationRule> Rules { get; init; } = [];
+
     /// <summary>True for an alert that may be part of a report, or may need a plan.</summary>
     public static bool MayConcern(Alert alert) => alert is { EndedAt: null, IsOutage: false }
         && alert.Kind is AlertKind.PatchFailed or "task-failed" or "schedule-ran" or "schedule-missed" or "approval";
 
-    internal ReportedNight? FindNight(Alert alert) => MayConcern(alert) && alert.Kind is not "approval"
+    internal ReportedNight? FindNight(Alert alert) => MayConcern(alert) && alert.Kind is not "approval" && !IsUrgent(alert)
         ? nights.LastOrDefault(night => night.Runs.Any(run => IsAbout(alert, run)))
         : null;
 
@@ -80,6 +83,10 @@ public sealed class NightReports(
             Report = plan,
         };
     }
+
+    // A rule that shortens the wait must not have its failures held for hours. The end of a run still waits, because it carries the report.
+    private bool IsUrgent(Alert alert) =>
+        alert.Kind is not "schedule-ran" && Rules.Any(rule => rule.WaitSeconds < NotificationRule.UsualWaitSeconds && rule.Matches(alert));
 
     private static bool IsNamedIn(Alert alert, ScheduleRun run) => alert.Key == $"{alert.Kind}/{run.Id}";
 

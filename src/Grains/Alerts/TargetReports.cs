@@ -35,7 +35,7 @@ internal sealed class TargetReports(IGrainFactory grains, IReadOnlyList<Notifica
 
         // Even without a wait, the alert of a night's last failure only arrives with the next search.
         var grace = TimeSpan.FromSeconds(Math.Max(2 * waitSeconds, NotificationRule.UsualWaitSeconds));
-        return new(nights, Limit(planned), results, grace);
+        return new(nights, Limit(planned), results, grace) { Rules = rules };
     }
 
     /// <summary>Builds a digest of the time since the previous one.</summary>

@@ -96,7 +96,7 @@ internal static partial class WebRequests
 
         if (target.Kind is "webhook")
         {
-            return JsonSerializer.Serialize(WebhookBody(message.InItsForm(), words, link), Json);
+            return JsonSerializer.Serialize(WebhookBody(message.MatchTitleToAlerts().InItsForm(), words, link), Json);
         }
 
         var shown = words.ForPeople(message, target.Kind is "gotify" ? LongBytes : ChatBytes);
