@@ -2,7 +2,7 @@
 # Debian packages, their signed repository, and an image for containers. A part of ./nanny.
 
 package_command() {
-    local repository=$PWD/artifacts/packages key='' version='' programs='' image='' architectures=(amd64) architecture
+    local repository=$PWD/artifacts/packages key='' version='' programs='' image='' lintian=yes architectures=(amd64) architecture
     while [[ $# -gt 0 ]]; do
         [[ $# -gt 1 || ! $1 =~ ^--(repository|sign|version|programs)$ ]] || stop "$1 needs a value. See ./nanny help"
         case $1 in
@@ -11,6 +11,7 @@ package_command() {
             --programs) programs=$(cd "$caller" && realpath -m -- "$2"); shift ;;
             --version) version=$2; shift ;;
             --arm64) architectures=(amd64 arm64) ;;
+            --no-lintian) lintian='' ;;
             --image) image=yes ;;
             --help | -h) usage; exit ;;
             *) echo "Unknown option: $1. See ./nanny help" >&2; exit 2 ;;
@@ -41,7 +42,7 @@ package_command() {
         sign_repository "$staging/agents"
     fi
     for architecture in "${architectures[@]}"; do make_deb nannyctl; make_deb nannyorleans; done
-    if [[ -z $programs ]]; then
+    if [[ -n $lintian && -z $programs ]]; then
         need_packages lintian
         say "lintian"
         ! command -v lintian >/dev/null || lintian --allow-root --fail-on error "$staging"/debs/*.deb || stop "lintian found errors."

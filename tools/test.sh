@@ -176,7 +176,7 @@ install_test_packages() {
     if has Agent; then packages+=(dosfstools mtools); fi # they make and fill boot partitions
     if has EndToEnd && [[ $size == long ]]; then packages+=(patchelf python3); fi # the bad updates and the clients of the nights
     if has Demo; then packages+=(curl jq); fi
-    if has Deploy; then packages+=(dpkg-dev gpg gpg-agent gpgv openssl); fi # they make and check a release
+    if has Deploy; then packages+=(dpkg-dev gpg gpg-agent gpgv openssl python3); fi # they make, check and serve a release
     if has Domain; then packages+=(distro-info-data systemd); fi # they judge the table of releases, and calendar events
     if has Silo; then packages+=(xz-utils); fi # packs files of advisories
     if needs_receivers; then packages+=(mmdebstrap); fi

@@ -8,6 +8,7 @@ set -euo pipefail
 repository=''
 
 tag=nannyorleans-setup
+kept_copy=${NANNY_SETUP_COPY:-/var/lib/nannyorleans-setup}
 
 usage() {
     [[ $program == create.sh ]] || cat <<'END'
@@ -17,7 +18,9 @@ Makes a container with the server, turns on snapshots before updates, and connec
 Run it again after a failure, or on a new host of the cluster: it does only what is missing.
 
   --key FINGERPRINT  refuse the repository unless its release key has this fingerprint
-  --repository URL   the apt repository (the one that this script is from)
+  --repository URL   the apt repository, which the server keeps using for upgrades (a release's script knows its own)
+  --copy-from URL    install or upgrade from a temporary repository, such as that of ./nanny serve. This host keeps a copy,
+                     which needs neither a URL nor --key: bash /var/lib/nannyorleans-setup/setup.sh [OPTION...]
   --watch-only       the hosts report and check, and refuse every change
   --update-commands  the hosts allow helper scripts and other update commands in guests
   --restore BACKUP   rebuild a lost server from this backup directory, at its old address unless --ip names another
@@ -50,7 +53,7 @@ read_options() {
     while [[ $# -gt 0 ]]; do
         case $1 in
             --id | --hostname | --cores | --memory | --disk | --storage | --bridge | --vlan | --ip | --dns | --template | \
-                --key | --repository | --restore)
+                --key | --repository | --copy-from | --restore)
                 [[ $# -gt 1 ]] || fail "$1 needs a value. See --help" 2
                 set[${1#--}]=$2
                 shift
@@ -174,7 +177,7 @@ mask_networkd_wait() {
 
 create_from_package() {
     [[ $(dpkg-deb --field "$package" Package 2>/dev/null) == nannyorleans ]] || fail "Name the server's package file. See --help" 2
-    [[ -z ${set[key]:-}${set[repository]:-}${set[restore]:-}${set[new-server]:-}${for_hosts[*]} ]] ||
+    [[ -z ${set[key]:-}${set[repository]:-}${set[copy-from]:-}${set[restore]:-}${set[new-server]:-}${for_hosts[*]} ]] ||
         fail "With a package file, no host is connected and no backup restored. See --help" 2
     command -v pct >/dev/null || fail "Run this as root on a Proxmox VE host."
     questions='id hostname cores memory disk storage bridge ip'
@@ -219,11 +222,72 @@ find_container() {
     [[ $(field local <<<"$own") == 1 ]] || other_node=$node other_ip=$(field ip <<<"$own")
 }
 
-check_key() {
-    local found
-    curl -fsSL --max-time 60 -o "$work/key.gpg" "$repository/key.gpg" || fail "$repository/key.gpg could not be fetched."
-    found=$(sha256sum <"$work/key.gpg" | cut -c 1-64)
+# Sets repository and key, and copy if the packages reach the container through this host.
+choose_repository() {
+    local option=repository script=${BASH_SOURCE[0]:-}
+    [[ -z ${set[repository]:-} || -z ${set[copy-from]:-} ]] || fail "Use either --repository or --copy-from." 2
+    [[ -z ${set[copy-from]:-} ]] || option=copy-from copy=yes
+    key=$(tr -d ' :' <<<"${set[key]:-}" | tr A-F a-f)
+    repository=${set[$option]:-$repository}
+    repository=${repository%/}
+    if [[ -z $repository && $script == *.sh && -f $(dirname "$script")/key.gpg ]]; then
+        # The key beside this script is as trustworthy as the script itself.
+        repository=$(realpath "$(dirname "$script")") copy=yes
+        : "${key:=$(sha256sum <"$repository/key.gpg" | cut -c 1-64)}"
+    elif [[ ! $repository =~ ^https?://[][A-Za-z0-9._~%+:/-]+$ ]]; then
+        fail "--$option must be the address of the apt repository. In a clone, ./nanny serve prints the complete command." 2
+    fi
+    [[ $key =~ ^[0-9a-f]{64}$ ]] || fail "--key must be the fingerprint of the release key, which has 64 digits. See --help" 2
+}
+
+# fetch FILE: from the repository into $work/repository.
+fetch() {
+    if [[ $repository == /* ]]; then
+        cp "$repository/$1" "$work/repository/$1"
+    else
+        curl -fsSL --connect-timeout 60 --speed-time 60 -o "$work/repository/$1" "$repository/$1"
+    fi || fail "$repository/$1 could not be fetched."
+}
+
+# fetch_package NAME: its newest version for this architecture, which is left in version. apt verifies the index's signature later.
+fetch_package() {
+    local file='' sum row
+    version=''
+    while read -ra row; do
+        if dpkg --compare-versions "${row[0]}" gt "$version"; then version=${row[0]} file=${row[1]} sum=${row[2]}; fi
+    done < <(awk -v name="$1" -v architecture="$(dpkg --print-architecture)" '
+        { field[$1] = $2 }
+        $1 == "SHA256:" && field["Package:"] == name && field["Architecture:"] == architecture {
+            print field["Version:"], field["Filename:"], $2
+        }' "$work/repository/Packages")
+    [[ $file =~ ^[a-z0-9._~+-]+[.]deb$ ]] || fail "$repository has no $1 package for $(dpkg --print-architecture)."
+    fetch "$file"
+    [[ $(sha256sum <"$work/repository/$file") == "$sum "* ]] || fail "$repository/$file has the wrong checksum. Nothing was installed."
+}
+
+# Checks the release key and, for a copy, downloads everything that the container needs.
+read_repository() {
+    local found file
+    [[ ! -d $work/repository ]] || return 0
+    mkdir "$work/repository"
+    fetch key.gpg
+    found=$(sha256sum <"$work/repository/key.gpg" | cut -c 1-64)
     [[ $found == "$key" ]] || fail "The release key's fingerprint is $found, not $key. Nothing was installed."
+    [[ -n $copy ]] || return 0
+    say "Copying the packages from $repository"
+    for file in setup.sh InRelease Packages; do fetch "$file"; done
+    fetch_package nannyctl
+    fetch_package nannyorleans
+}
+
+# With this copy, a lost server can be rebuilt after the repository is gone.
+keep_copy() {
+    sed -i "s|^repository='.*'\$|repository=''|" "$work/repository/setup.sh"
+    rm -rf "$kept_copy.new"
+    cp -r "$work/repository" "$kept_copy.new"
+    rm -rf "$kept_copy"
+    mv "$kept_copy.new" "$kept_copy"
+    echo "The installer and its packages are saved in $kept_copy, so $repository is no longer needed."
 }
 
 server_of_this_host() { { nannyagent status 2>/dev/null || true; } | sed -n 's/^config: .*, api_url //p'; }
@@ -261,7 +325,7 @@ If that server is lost, add --restore with its backup, or --new-server if you ha
         fi
         find_old_network "$known"
     fi
-    check_key
+    read_repository
     questions=ip
     [[ $(storages rootdir) != *'|'* ]] || questions='storage ip'
     [[ -n $yes || -n ${set[ip]:-} ]] || echo "The hosts connect to the server's address, so it must not change. A fixed one is best."
@@ -280,28 +344,54 @@ END
     [[ ${answer,,} =~ ^(y|yes|)$ ]] || fail "Nothing was made. --help lists what you can choose."
 }
 
+# Agents refuse upgrades that are signed with another key, and an older server can't restore a newer one's backups.
+check_upgrade() {
+    local keyring=/etc/apt/keyrings/nannyorleans.gpg trusted installed
+    trusted=$(inside "[ ! -e $keyring ] || sha256sum <$keyring")
+    installed=$(inside 'cat /usr/lib/nannyorleans/current/version 2>/dev/null || true')
+    if [[ -n $installed && -n $trusted && $trusted != "$key "* ]]; then
+        is_begun=''
+        fail "The server was installed with another release key, so nothing was changed. Build with the original release.key.
+If that is lost, see Install in the manual."
+    fi
+    if dpkg --compare-versions "$installed" gt "$version"; then
+        is_begun=''
+        fail "The server runs $installed, which is newer than $version, so nothing was changed."
+    fi
+}
+
 # shellcheck disable=SC2016 # for the container's shell to expand
 install_server() {
-    local state
+    local state source=$repository needed="Debian's servers"
     state=$(inside 'dpkg-query --show --showformat "\${db:Status-Status}" nannyorleans 2>/dev/null || true')
-    [[ $state != installed ]] || return 0
+    [[ $state != installed || -n ${set[copy-from]:-} ]] || return 0
+    read_repository
+    if [[ -n $copy ]]; then
+        check_upgrade
+        source=file:/var/cache/nannyorleans-setup
+        tar -C "$work/repository" -c . | inside 'mkdir -p "$1"; tar -C "$1" -x --no-same-owner; chmod -R a+rX "$1"' "${source#file:}"
+    else
+        needed+=" and $repository"
+    fi
     say "Installing the server from $repository"
-    check_key
     mask_networkd_wait
+    # A copy is an apt source only during the installation, so later updates of the container don't depend on it.
     inside '
         umask 022
+        list=/etc/apt/sources.list.d/nannyorleans.list
         apt_get() { apt-get -qq -y -o DPkg::Lock::Timeout=300 -o DPkg::Use-Pty=0 "$@"; }
-        rm -f /etc/apt/sources.list.d/nannyorleans.list
-        dpkg --configure --pending
+        case $1 in file:*) trap "rm -rf $list ${1#file:}" EXIT ;; esac
+        rm -f "$list"
+        dpkg --configure --pending || true # a newer version may replace the one that fails
         if [ ! -e /usr/sbin/update-ca-certificates ]; then apt_get update; apt_get install ca-certificates; fi
         mkdir -p /etc/apt/keyrings
         echo "$2" | base64 -d >/etc/apt/keyrings/nannyorleans.gpg
-        echo "deb [signed-by=/etc/apt/keyrings/nannyorleans.gpg] $1 ./" >/etc/apt/sources.list.d/nannyorleans.list
+        echo "deb [signed-by=/etc/apt/keyrings/nannyorleans.gpg] $1 ./" >"$list"
         apt_get update --error-on=any
-        apt_get install nannyctl
         export NANNY_INSTALL_WITHOUT_START="$3"
-        apt_get install nannyorleans' "$repository" "$(base64 -w 0 "$work/key.gpg")" "${set[restore]:+yes}" ||
-        fail "apt could not install the server; see above. The container must reach Debian's servers and $repository."
+        apt_get install nannyctl nannyorleans' "$source" "$(base64 -w 0 "$work/repository/key.gpg")" "${set[restore]:+yes}" ||
+        fail "apt could not install the server; see above. The container must reach $needed."
+    [[ -z ${set[copy-from]:-} ]] || keep_copy
 }
 
 # ask_server PATH [OPTION...]: trusts only the authority that was read in the container.
@@ -469,11 +559,7 @@ at_exit() {
 }
 
 set_up() {
-    key=$(tr -d ' :' <<<"${set[key]:-}" | tr A-F a-f)
-    repository=${set[repository]:-$repository}
-    repository=${repository%/}
-    [[ $key =~ ^[0-9a-f]{64}$ ]] || fail "--key must be the fingerprint of the release key, which has 64 digits. See --help" 2
-    [[ $repository =~ ^https?://[][A-Za-z0-9._~%+:/-]+$ ]] || fail "--repository must be the address of the apt repository. See --help" 2
+    choose_repository
     command -v pct >/dev/null || fail "Run this as root on a Proxmox VE host."
     [[ -z ${set[restore]:-} ]] || check_backup
     work=$(mktemp -d)
@@ -502,7 +588,7 @@ set_up() {
 
 main() {
     declare -gA set=()
-    program=setup.sh package='' yes='' for_hosts=() id='' other_node='' authority='' password='' is_begun='' old_network=''
+    program=setup.sh package='' yes='' for_hosts=() id='' other_node='' authority='' password='' is_begun='' old_network='' copy=''
     [[ $0 != *create.sh ]] || program=create.sh
     read_options "$@"
     if [[ $program == create.sh ]]; then

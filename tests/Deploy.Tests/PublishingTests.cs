@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace NannyOrleans.Deploy.Tests;
 
-/// <summary><c>./nanny release</c> in a small clone, whose programs and Debian are stand-ins: see <c>release-clone.sh</c>.</summary>
+/// <summary><c>./nanny release</c> and <c>serve</c> in a small clone with stand-ins for the builds: see <c>release-clone.sh</c>.</summary>
 public sealed class PublishingTests : IDisposable
 {
     private const string Release = "./nanny release v1.2.3 --keys ../keys --address https://files.example.com/repo/";
@@ -96,6 +96,31 @@ public sealed class PublishingTests : IDisposable
         var (code, said) = await Run("./nanny keys ../others");
         Assert.Contains("Hosts accept no others", said);
         Assert.Equal((1, false), (code, Directory.Exists(directory.PathOf("others"))));
+    }
+
+    [Fact]
+    public async Task Serving_prints_the_READMEs_installer_command_for_the_packages_until_it_is_stopped()
+    {
+        const string Serve = "./nanny serve --address 127.0.0.1";
+        await MakeClone();
+        await using var serving = new RunningProgram(
+            ["bash", "-c", $"cd \"$0/clone\" && : >src/Scripts/signatures.json && PATH=$0/bin:$PATH exec {Serve} --port 0", directory.Path],
+            new Dictionary<string, string>());
+        var line = await serving.Line("curl ");
+        var url = new Uri(line.Split(' ')[2]);
+        var download = $"curl -fsS --noproxy '*' http://{url.Authority}";
+
+        var key = await Succeed($"{download}/key.gpg | sha256sum | cut -c -64");
+        var general = line.Replace(url.Authority, "BUILD-MACHINE:8000", StringComparison.Ordinal)
+            .Replace(key, "FINGERPRINT", StringComparison.Ordinal);
+        Assert.Contains(general, await File.ReadAllLinesAsync($"{Deployment.Repository}/README.md"));
+        await Succeed($"{download}/setup.sh | cmp - deploy/proxmox/setup.sh");
+        Assert.Empty(await Succeed("git status --porcelain"));
+        Assert.Contains("Choose a free port", (await Run($"{Serve} --port {url.Port}")).Said);
+        Assert.Contains("key must be outside", (await Run($"{Serve} --repository .")).Said);
+
+        Assert.Equal(0, await serving.Terminate());
+        await Waiting.Until(() => Run($"{download}/Packages"), curl => curl.Code is 7, "the port to close");
     }
 
     private static string[] Inside(JsonNode sbom, string name, string end)

@@ -36,6 +36,9 @@ public sealed class SetupScriptTests : IDisposable
                 config*) echo 'net0: name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:75,ip=dhcp,type=veth' ;;
                 *'hostname -I') echo '192.0.2.7 2001:db8::7' ;;
                 *dpkg-query*) [ ! -e installed ] || echo installed ;;
+                *sha256sum*) [ ! -e trusted-key ] || sha256sum <trusted-key ;;
+                *current/version*) [ ! -e installed ] || cat installed ;;
+                *'chmod -R a+rX'*) tar -t | sort | xargs >copied ;;
                 *apt_get*) [ ! -e apt-fails ] && : >installed ;;
                 *'nanny-api authority'*) cat authority.pem ;;
                 *journalctl*) echo "First administrator: user name 'admin', password 'first-one'. It is not shown again." ;;
@@ -48,6 +51,7 @@ public sealed class SetupScriptTests : IDisposable
         curl() {
             note curl "$@"
             case ${!#} in
+                http://build.example/*) cp "served/$(basename "${!#}")" "${@: -2:1}" ;;
                 */key.gpg) printf key >"${@: -2:1}" ;;
                 */install.sh) cp install.sh "${@: -2:1}" ;;
                 */connect/token) [ "$(cat)" = first-one ] && [ ! -e new-password ] && echo '{"access_token": "token"}' ;;
@@ -98,6 +102,8 @@ public sealed class SetupScriptTests : IDisposable
     }
 
     private static string Line => $"bash -s -- --key {Key} --repository https://packages.example/repo/";
+
+    private static string CopyLine => $"bash -s -- --key {Key} --copy-from http://build.example";
 
     private string Calls => File.ReadAllText(directory.PathOf("calls"));
 
@@ -156,7 +162,7 @@ public sealed class SetupScriptTests : IDisposable
     public async Task Nothing_waits_for_systemd_networkd_when_the_server_is_installed()
     {
         await Ends(0);
-        Assert.Matches("(?s)mask --now systemd-networkd-wait-online.*apt_get install nannyorleans", Calls);
+        Assert.Matches("(?s)mask --now systemd-networkd-wait-online.*apt_get install nannyctl nannyorleans", Calls);
         Assert.DoesNotMatch("(?m)^Wants=.*network-online", await File.ReadAllTextAsync(Deployment.PathOf("nanny-api.service")));
     }
 
@@ -164,6 +170,7 @@ public sealed class SetupScriptTests : IDisposable
     [InlineData(2, "--key 0123", "--key must be")]
     [InlineData(1, "--key 0000000000000000000000000000000000000000000000000000000000000000", "The release key's fingerprint is")]
     [InlineData(2, "--repository 'http://a b'", "--repository must be")]
+    [InlineData(2, "--copy-from http://build.example", "either --repository or --copy-from")]
     [InlineData(2, "--storage nas", "--storage must be")]
     [InlineData(2, "--vlan 4095", "--vlan must be")]
     [InlineData(2, "--vlan 5,firewall=0", "--vlan must be")]
@@ -337,6 +344,73 @@ public sealed class SetupScriptTests : IDisposable
         Assert.Matches("(?s)ip=dhcp.*install.sh .* --move --all-nodes", Calls);
     }
 
+    [Fact]
+    public async Task The_container_never_uses_a_temporary_repository_and_the_hosts_copy_restores_without_it()
+    {
+        Serve("9", "10", "2");
+        await Ends(0, line: CopyLine);
+        Assert.DoesNotMatch("pct .*build.example", Calls);
+
+        Directory.Delete(directory.PathOf("served"), recursive: true);
+        File.Delete(directory.PathOf("installed"));
+        Put("guests");
+        Put("copied");
+        PutBackup();
+        await Ends(0, "--restore backup", "bash kept/setup.sh");
+
+        Assert.Matches("(?s)pct create.*apt_get install.*nanny-api restore", Calls);
+        Assert.Contains(" ./nannyctl_10.deb ./nannyorleans_10.deb ", await File.ReadAllTextAsync(directory.PathOf("copied")));
+    }
+
+    [Theory]
+    [InlineData("3", "key", "no longer needed", "3")]
+    [InlineData("1", "key", "newer than 1", "2")]
+    [InlineData("3", "another", "another release key", "2")]
+    public async Task Only_a_newer_build_with_the_same_key_upgrades_the_server_and_the_copy(
+        string offered, string trustedKey, string words, string kept)
+    {
+        Serve("2");
+        await Ends(0, line: CopyLine);
+        Put("installed", "2");
+        Put("trusted-key", trustedKey);
+        Serve(offered);
+
+        Assert.Contains(words, await Ends(kept == offered ? 0 : 1, line: CopyLine));
+        Assert.Equal(kept == offered, Calls.Contains("apt_get install", StringComparison.Ordinal));
+        Assert.EndsWith($"_{kept}.deb", Assert.Single(Directory.GetFiles(directory.PathOf("kept"), "nannyorleans_*")));
+    }
+
+    [Theory]
+    [InlineData("served/nannyorleans_1.deb", "cut off", "wrong checksum")]
+    [InlineData("architecture", "arm64", "no nannyctl package for arm64")]
+    public async Task An_unusable_copy_is_refused_before_the_container_is_created(string file, string text, string words)
+    {
+        Serve("1");
+        Put(file, text);
+        Assert.Contains(words, await Ends(1, line: CopyLine));
+        Assert.DoesNotContain("pct", Calls);
+    }
+
+    // Every package has the same content as the key, and so the same checksum.
+    private void Serve(params string[] versions)
+    {
+        Directory.CreateDirectory(directory.PathOf("served"));
+        Put("served/setup.sh", File.ReadAllText(Deployment.PathOf("proxmox/setup.sh")));
+        Put("served/key.gpg", "key");
+        Put("served/InRelease");
+        List<string> index = [];
+        foreach (var name in (string[])["nannyctl", "nannyorleans"])
+        {
+            foreach (var version in versions)
+            {
+                Put($"served/{name}_{version}.deb", "key");
+                index.Add($"Package: {name}\nVersion: {version}\nArchitecture: amd64\nFilename: {name}_{version}.deb\nSHA256: {Key}\n");
+            }
+        }
+
+        Put("served/Packages", string.Join('\n', index));
+    }
+
     private void PutBackup()
     {
         Directory.CreateDirectory(directory.PathOf("backup"));
@@ -348,9 +422,9 @@ public sealed class SetupScriptTests : IDisposable
     private void Put(string file, string text = "") => File.WriteAllText(directory.PathOf(file), text);
 
     // In a session of its own, it has no terminal.
-    private async Task<string> Ends(int code, string options = "")
+    private async Task<string> Ends(int code, string options = "", string? line = null)
     {
-        var (ended, said) = await Shell($"https_proxy=http://proxy.example setsid --wait {Line} {options} <\"$SCRIPT\"");
+        var (ended, said) = await Shell($"https_proxy=http://proxy.example setsid --wait {line ?? Line} {options} <\"$SCRIPT\"");
         Assert.True(ended == code, $"{ended}: {said}");
         return said;
     }
@@ -362,6 +436,7 @@ public sealed class SetupScriptTests : IDisposable
             "bash",
             ["-c", $"cd \"$0\"\n{Commands}\n{line}", directory.PathOf(".")],
             ("SCRIPT", Deployment.PathOf("proxmox/setup.sh")),
+            ("NANNY_SETUP_COPY", directory.PathOf("kept")),
             ("TAGGED", Tagged));
     }
 }
