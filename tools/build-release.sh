@@ -4,7 +4,11 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . tools/build.sh
 commit=${1:?usage: build-release.sh COMMIT}
-built=$PWD/artifacts/releases/$commit
+
+# All clones share root's builds, like the base systems. The name changes with this script, which is their recipe.
+cache=$PWD/artifacts/releases
+if [[ $EUID -eq 0 ]]; then cache=/var/cache/nanny-releases; fi
+built=$cache/$commit-$(sha256sum <tools/build-release.sh | cut -c 1-8)
 
 # Several tests may ask at once.
 mkdir -p "${built%/*}"

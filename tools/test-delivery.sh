@@ -2,6 +2,7 @@
 # Tests of what people get beside the programs' behaviour: the native agent, the demo and the manual's examples. A part of ./nanny.
 
 # The agent as it is delivered, which counts as one test: published without a warning, and it starts.
+# A failure stops the run, like that of any other build.
 test_agent() {
     local log=$results/agent-publish.txt warnings
     if ! can_be_native; then
@@ -12,17 +13,14 @@ test_agent() {
     rm -rf artifacts/agent
     if ! compile publish src/Agent "${checked[@]}" -p:PublishBuilt=Agent -p:NativeDebugSymbols=false \
         --output artifacts/agent >"$log" 2>&1; then
-        cat "$log"
-        failed=$((failed + 1))
-        return
+        stop "$(<"$log")"
     fi
     warnings=$(grep -cE '(^|[ :])warning( [A-Z]+[0-9]+)?:' "$log" || true)
     echo "The native agent: $warnings warnings, $(du -k artifacts/agent/nannyagent | cut -f 1) KiB"
     if [[ $warnings -eq 0 ]] && artifacts/agent/nannyagent --version && artifacts/agent/nannyagent --help >/dev/null; then
         passed=$((passed + 1))
     else
-        echo "The published agent has warnings or does not start."
-        failed=$((failed + 1))
+        stop "The published agent has warnings or does not start. See $log"
     fi
 }
 
@@ -65,7 +63,7 @@ test_demo() {
 
     local skips=$((EUID != 0 && code == 0))
     printf '  succeeded: %d\n  skipped: %d\n  failed: %d\n' "$good" "$skips" "$((2 - good - skips))"
-    ./nanny demo --stop
+    ./nanny demo --stop && [[ $((good + skips)) -eq 2 ]]
 }
 
 # block MARK PAGE: the fenced block of the page that follows this comment.

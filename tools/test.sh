@@ -11,12 +11,18 @@ early_projects=(Architecture Protocol Health Grains Domain Scenarios)
 # Those that have quick tests, in the order of --quick, and the one that has long tests alone.
 quick_projects=(Scenarios Grains Agent Silo Domain Api Protocol Health Architecture Lab)
 long_project=Chaos
-# A long run repeats the script tests with each awk: see run_tests.
+# The release tier repeats the script tests with each awk: see run_tests.
 awk_runs=(Scripts-gawk Scripts-mawk Scripts-busybox)
+# The hosted CI's parallel jobs. Every other project is in the job "rest".
+declare -A job_of=([EndToEnd]=end-to-end [Api]=server [Silo]=server [Dashboard]=server)
 results=artifacts/tests
 
 test_command() {
     read_test_options "$@"
+    if [[ -n $rerun && ${#selection[@]} -eq 0 && -e $all_records/last ]]; then
+        mapfile -t selection <"$all_records/last"
+        read_test_options "--$rerun" "${selection[@]}"
+    fi
     guarded "$@"
     passed=0 failed=0 skipped=0 began=$SECONDS
     need_sdk
@@ -27,13 +33,14 @@ test_command() {
     # A thread without work sleeps at once: while it spins, another test could use the core.
     export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
     export NANNY_TEST_SIZE=$size
+    if [[ -n $release_tier ]] && has Scripts; then projects+=("${awk_runs[@]}") queue+=("${awk_runs[@]}"); fi
+    open_records
     rm -rf "$results"
     mkdir -p "$results"
     if [[ $size == quick ]]; then queue=("${quick_projects[@]}") early_projects=(); fi
     if [[ $size != long ]]; then keep_files_in_memory; fi
 
     build_tests
-    if [[ $size == long ]] && has Scripts; then projects+=("${awk_runs[@]}") queue+=("${awk_runs[@]}"); fi
     run_row "${early_projects[@]}" &
     local early=$! first second project
     prepare_programs
@@ -49,15 +56,26 @@ test_command() {
     count_up
 }
 
-# Sets size (quick, usual or long), only (a project or nothing), filter, and projects.
+# Sets size (quick, usual or long), release_tier, filter, projects, rerun (failed or resume), and selection (all other arguments).
 read_test_options() {
-    size=usual only='' filter='' projects=()
-    local project words=()
+    size=usual release_tier='' filter='' projects=() rerun='' selection=()
+    local project word only='' job='' words=()
+    for word in "$@"; do [[ $word == --failed || $word == --resume ]] || selection+=("$word"); done
     while [[ $# -gt 0 ]]; do
         case $1 in
-            --quick | --long)
-                [[ $size == usual ]] || refuse "Choose one of --quick and --long."
+            --quick | --long | --release)
+                [[ $size == usual ]] || refuse "Choose one of --quick, --long and --release."
                 size=${1#--}
+                if [[ $size == release ]]; then size=long release_tier=yes; fi
+                ;;
+            --failed | --resume)
+                [[ -z $rerun ]] || refuse "Choose one of --failed and --resume."
+                rerun=${1#--}
+                ;;
+            --job)
+                [[ " ${job_of[*]} rest " == *" ${2:-} "* ]] || refuse "--job must be end-to-end, server or rest."
+                job=$2
+                shift
                 ;;
             --filter)
                 [[ $# -gt 1 ]] || refuse "--filter needs a part of a test's name, such as: --filter Freeze"
@@ -76,6 +94,8 @@ read_test_options() {
     filter=${filter#\*}
     filter=${filter%\*}
     [[ $filter != *\** ]] || refuse "A filter is a part of a test's name, without * in it."
+    [[ -z $job || ${#words[@]} -eq 0 ]] || refuse "Give either a project or --job."
+    if [[ $size == long && -n $filter ]]; then release_tier=yes; fi
 
     for project in tests/*.Tests; do
         [[ " ${queue[*]} " == *" $(basename "$project" .Tests) "* ]] || stop "$project is not in the queue of tools/test.sh."
@@ -83,6 +103,7 @@ read_test_options() {
     if [[ ${#words[@]} -gt 0 ]]; then only=$(basename "${words[0]}" .Tests); fi
     for project in "${queue[@]}"; do
         [[ -z $only || ${only,,} == "${project,,}" ]] || continue
+        [[ -z $job || $job == "${job_of[$project]:-rest}" ]] || continue
         if [[ $size == quick && " ${quick_projects[*]} " != *" $project "* ]]; then
             [[ -z $only ]] || refuse "$project has no quick tests. Leave out --quick."
         elif [[ $size != long && $project == "$long_project" ]]; then
@@ -107,8 +128,6 @@ keep_files_in_memory() {
     mount -t tmpfs -o mode=755 tmpfs "$TMPDIR" 2>/dev/null || true
 }
 
-is_whole_run() { [[ $size != quick && -z $only$filter ]]; }
-
 # Long tests of the agent boot Debian's kernel for amd64 under QEMU.
 needs_thin_pool() { [[ $size == long && $(uname -m) == x86_64 ]] && has Agent; }
 
@@ -125,6 +144,8 @@ has() {
 # Builds the chosen tests. What else they need is installed and made meanwhile, in the background.
 build_tests() {
     local project paths=() systems=() installing
+    local chosen=("${projects[@]%-*}") projects # a run with another awk needs the same as Scripts
+    mapfile -t projects < <(printf '%s\n' "${chosen[@]}" | awk '!seen[$0]++')
     for project in "${projects[@]}"; do
         if [[ $project == Demo ]]; then paths+=("${demo_projects[@]}"); else paths+=("tests/$project.Tests/$project.Tests.csproj"); fi
     done
@@ -144,8 +165,12 @@ build_tests() {
     if has EndToEnd || { has Lab && [[ $size == long ]]; }; then systems+=(ceph); fi
     if has EndToEnd && [[ $size == long ]]; then systems+=(services debian12-services template); fi
     if has Scripts; then systems+=(bookworm); fi
-    if has Scripts && [[ $size == long ]]; then systems+=(dnf5 awks); fi
-    if needs_thin_pool; then systems+=(thin-pool zfs guest-agent boot-loaders); fi
+    if has Scripts && [[ $size == long ]]; then systems+=(dnf5); fi
+    if needs_thin_pool; then systems+=(thin-pool zfs guest-agent); fi
+    if [[ -n $release_tier && -z $filter ]]; then # with a filter, a test that needs one of these builds it
+        if has Scripts; then systems+=(awks); fi
+        if needs_thin_pool; then systems+=(boot-loaders); fi
+    fi
     if [[ ${#systems[@]} -gt 0 ]]; then
         find_lab
         {
@@ -198,7 +223,7 @@ publish_test_programs() {
     local lab_build=$!
     # Much of these two takes one core, so they come while other work is left for the second.
     publish_built Ctl
-    if is_whole_run; then test_agent; else build_agent; fi
+    if has EndToEnd && [[ -z $filter && $rerun != failed ]]; then test_agent; else build_agent; fi
     share_compiled_libraries
     build_server
     build_silo
@@ -214,6 +239,7 @@ run_row() {
         (set -o noclobber && : >"$results/$project.log") 2>/dev/null || continue
         local code=0 began=$SECONDS
         if [[ $project == Demo ]]; then test_demo >"$results/Demo.log" 2>&1 || code=$?; else (run_tests "$project") || code=$?; fi
+        record_exit "$project" "$code"
         echo "$code $((SECONDS - began))" >"$results/$project.code"
     done
 }
@@ -224,7 +250,10 @@ run_tests() {
     case $size in
         quick) chosen=(--filter-not-trait Size=Long Size=NotQuick) ;;
         usual) chosen=(--filter-not-trait Size=Long) ;;
-        long) limit=14400 ;;
+        long)
+            limit=14400
+            [[ -n $release_tier ]] || chosen=(--filter-not-trait Size=Release)
+            ;;
     esac
     # gawk and dnf 5 are Fedora's tools. The plain run already has the long tests of apt with mawk, and those of apk with BusyBox.
     case $1 in
@@ -234,6 +263,9 @@ run_tests() {
     # The long tests of EndToEnd boot dozens of containers. With four labs at a time, waits reach their limits on two cores.
     if [[ $size == long && $1 == EndToEnd ]]; then chosen+=(--max-threads 2); fi
     if [[ -n $filter ]]; then chosen+=(--filter-method "*$filter*"); fi
+    choose_classes "$1"
+    chosen+=("${class_filter[@]}")
+    export NANNY_TEST_RECORD=$records/$1 NANNY_TEST_SOURCES=$sources
     tune_runtime "$1"
     if [[ $size == long ]]; then # counting takes a start of its own
         { "$program" --list-tests "${chosen[@]}" || true; } | sed -n 's/.*found \([0-9]*\) test.*/\1/p' >"$files.total"
@@ -296,19 +328,26 @@ progress_line() {
 
 # Adds up what the tests of one project came to.
 add_up() {
-    local log=$results/$1.log code=127 took=0 now
+    local log=$results/$1.log code=127 took=0 earlier=0 now missing
     if [[ -e $results/$1.code ]]; then read -r code took <"$results/$1.code"; else touch "$log"; fi # without it never came that far
-    if [[ $code -eq 8 && -n $filter ]]; then # no test ran
-        [[ $(counted skipped "$log") -gt 0 ]] || return 0 # the filter matches none of its tests
+    if [[ -e $results/$1.earlier ]]; then earlier=$(<"$results/$1.earlier"); fi
+    if [[ $code -eq 8 && $rerun != failed && (-n $filter || $earlier -gt 0) ]]; then # no test ran
+        [[ $earlier -gt 0 || $(counted skipped "$log") -gt 0 ]] || return 0 # the filter matches none of its tests
         code=0
     fi
     now="$(counted succeeded "$log") passed, $(counted failed "$log") failed, $(counted skipped "$log") skipped"
-    passed=$((passed + $(counted succeeded "$log")))
+    if [[ $earlier -gt 0 ]]; then now="$now; $earlier passed earlier"; fi
+    passed=$((passed + earlier + $(counted succeeded "$log")))
     failed=$((failed + $(counted failed "$log")))
     skipped=$((skipped + $(counted skipped "$log")))
     if [[ $code -ne 0 && $(counted failed "$log") -eq 0 ]]; then
         failed=$((failed + 1))
         now="$now; it exited with $code, which counts as one failure (see $log)"
+    fi
+    missing=$(failed_classes "$1" | paste -sd ' ')
+    if [[ $code -eq 0 && -n $missing ]]; then
+        failed=$((failed + 1))
+        now="$now; it counts as one failure that these classes did not run: $missing"
     fi
     echo "$1: $now ($(minutes "$took"))"
     { grep -a -A 1 '^skipped ' "$log" || true; } | sed -n 's/^  */  skipped: /p' | sort -u
@@ -341,6 +380,7 @@ count_up() {
         echo "In CI a skipped test is a failure."
         code=1
     fi
+    if [[ $rerun == failed ]]; then echo "Only the classes that had failed were run. --resume runs the rest."; fi
     echo "It took $(minutes $((SECONDS - began)))."
     echo "$passed passed, $failed failed, $skipped skipped"
     exit "$code"

@@ -14,6 +14,10 @@ concurrency:
 
 jobs:
   ci:
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [lint, end-to-end, server, rest]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The tests need root on Debian, and start containers. Their overlays can't lie on the overlay that Docker makes.
@@ -31,4 +35,4 @@ jobs:
       - uses: actions/setup-dotnet@a98b56852c35b8e3190ac28c8c2271da59106c68 # v6.0.0
         with:
           dotnet-version: 10.0.x
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.job }}

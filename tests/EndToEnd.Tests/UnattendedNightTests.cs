@@ -23,6 +23,7 @@ public sealed class UnattendedNightTests
         Assert.False(RequiredFigures.Except(met.Select(words => words[1])).Any(), output);
     }
 
+    [BeforeRelease]
     [Theory]
     [InlineData("unattended-upgrades")]
     [InlineData("loop")]

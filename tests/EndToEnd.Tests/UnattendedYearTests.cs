@@ -4,7 +4,7 @@ using CliWrap.Buffered;
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary><c>./nanny bench unattended</c> with a year of a few weeks, which has each kind of event.</summary>
-[Long]
+[BeforeRelease]
 [Collection(nameof(UnattendedYearTests))]
 public sealed class UnattendedYearTests
 {

@@ -19,8 +19,11 @@ internal sealed class SizedTestFramework : XunitTestFramework
     {
         public override ValueTask RunTestCases(
             IReadOnlyCollection<IXunitTestCase> testCases, IMessageSink executionMessageSink,
-            ITestFrameworkExecutionOptions executionOptions, CancellationToken cancellationToken) =>
-            base.RunTestCases([.. testCases.Select(SkipIfTooLarge)], executionMessageSink, executionOptions, cancellationToken);
+            ITestFrameworkExecutionOptions executionOptions, CancellationToken cancellationToken)
+        {
+            var sink = ClassRecorder.Attach(executionMessageSink, testCases, cancellationToken);
+            return base.RunTestCases([.. testCases.Select(SkipIfTooLarge)], sink, executionOptions, cancellationToken);
+        }
 
         private static IXunitTestCase SkipIfTooLarge(IXunitTestCase test)
         {

@@ -9,6 +9,9 @@ internal static class TestSize
     /// <summary>Only with <c>--long</c>. One row of a table says so by <c>Traits = [TestSize.Trait, TestSize.Long]</c>.</summary>
     public const string Long = "Long";
 
+    /// <summary>A long test that <c>--long</c> leaves out unless it has a filter.</summary>
+    public const string Release = "Release";
+
     /// <summary>Not with <c>--quick</c>.</summary>
     public const string NotQuick = "NotQuick";
 

@@ -43,7 +43,7 @@ public sealed class KernelReadinessTests : IDisposable
     }
 
     /// <summary>What Debian's own DKMS, dpkg and kernel packages have left behind.</summary>
-    [Long]
+    [BeforeRelease] // It needs the base system of the boot loaders.
     [Theory]
     [InlineData("no-headers", false, "acpi_call")]
     [InlineData("failed-build", true, "has no initrd")]

@@ -3,7 +3,7 @@ using static NannyOrleans.Agent.Tests.Reboots.EmulatedBootLoader;
 
 namespace NannyOrleans.Agent.Tests.Reboots;
 
-[Long]
+[BeforeRelease]
 [Collection(nameof(EmulatedSystem))]
 public sealed class GrubBootOnceTests(GrubOnLvm vm) : BootOnceTests(vm), IClassFixture<GrubOnLvm>
 {
@@ -46,7 +46,7 @@ public sealed class GrubBootOnceTests(GrubOnLvm vm) : BootOnceTests(vm), IClassF
     }
 }
 
-[Long]
+[BeforeRelease]
 [Collection(nameof(EmulatedSystem))]
 public sealed class SystemdBootOnceTests(SystemdBoot vm) : BootOnceTests(vm), IClassFixture<SystemdBoot>
 {

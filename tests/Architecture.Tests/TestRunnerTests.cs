@@ -1,0 +1,91 @@
+using System.Diagnostics;
+
+namespace NannyOrleans.Architecture.Tests;
+
+/// <summary><c>./nanny test</c> in a small clone that builds nothing, and has this program as its only tests.</summary>
+[NotQuick]
+public sealed class TestRunnerTests : IAsyncLifetime
+{
+    private const string Samples = $"./nanny test --quick Architecture {nameof(RunnerSamples)}";
+
+    private readonly DirectoryInfo clone = Directory.CreateTempSubdirectory("nanny-runner-");
+
+    public async ValueTask InitializeAsync() => await Expect(0, $$"""
+        cp -r '{{ProjectFile.Repository()}}'/{nanny,tools,.ci,.gitignore} .
+        echo 'build_tests() { :; }; end_compiler() { :; }' >>tools/test.sh
+        mkdir -p tests/Architecture.Tests/bin/Release
+        ln -s '{{AppContext.BaseDirectory}}' tests/Architecture.Tests/bin/Release/net10.0
+        git init -q && git add . && git -c user.name=Test -c user.email=test@example.invalid commit -qm Start
+        """);
+
+    public ValueTask DisposeAsync()
+    {
+        clone.Delete(recursive: true);
+        return ValueTask.CompletedTask;
+    }
+
+    [Fact]
+    public async Task A_failed_class_runs_again_alone_and_a_pass_only_counts_for_the_same_sources()
+    {
+        await Expect(1, $"SAMPLE_FAULT=failure {Samples}");
+
+        Assert.Matches("(?s)Only the classes that had failed.*\n2 passed, 0 failed", await Expect(0, "touch fix; ./nanny test --failed"));
+        Assert.Contains("nothing was run", await Expect(1, "./nanny test --failed"));
+        Assert.Contains("1 passed, 0 failed, 0 skipped; 2 passed earlier", await Expect(0, "./nanny test --resume"));
+    }
+
+    [Long]
+    [Theory]
+    [InlineData("crash", "--resume")]
+    [InlineData("cleanup", "--resume")]
+    [InlineData("cleanup", "--failed")]
+    [InlineData("skip", "--resume")]
+    public async Task A_class_runs_again_until_all_of_it_has_passed(string fault, string option)
+    {
+        await Expect(1, $"SAMPLE_FAULT={fault} {Samples}");
+        await Expect(1, $"SAMPLE_FAULT={fault} ./nanny test {option}");
+
+        Assert.Matches("Architecture: [23] passed", await Expect(0, $"./nanny test {option}"));
+        Assert.Contains("0 passed, 0 failed, 0 skipped; 3 passed earlier", await Expect(0, $"{Samples} --resume"));
+    }
+
+    [Long]
+    [Fact]
+    public async Task A_failed_class_that_no_longer_exists_does_not_count_as_fixed()
+    {
+        await Expect(2, "./nanny test --resume");
+        await Expect(1, $"SAMPLE_FAULT=all {Samples}");
+
+        var output = await Expect(1, "sed -i s/Steady/OldName/ artifacts/test-records/*/Architecture; ./nanny test --failed");
+
+        Assert.Matches("not run: .*OldName", output);
+    }
+
+    [Fact]
+    public async Task The_jobs_of_the_hosted_workflow_test_every_project_once()
+    {
+        const string List = """. tools/test.sh; list() { read_test_options "$@"; printf '%s\n' "${projects[@]}"; }""";
+        var workflow = File.ReadLines(Path.Combine(ProjectFile.Repository(), ".github/workflows/ci.yml"));
+        var jobs = workflow.Single(line => line.Contains("job: [", StringComparison.Ordinal)).Split('[', ']')[1].Split(", ");
+
+        var split = await Expect(0, $"{List}; for job in {string.Join(' ', jobs.Except(["lint"]))}; do list --job $job; done | sort");
+
+        Assert.Contains("lint", jobs);
+        Assert.Contains("EndToEnd", split);
+        Assert.Equal(await Expect(0, $"{List}; list | sort"), split);
+    }
+
+    private async Task<string> Expect(int exitCode, string script)
+    {
+        var start = new ProcessStartInfo("bash", ["-ec", $"exec 2>&1; unset NANNY_GUARDED; export CI=true\n{script}"])
+        {
+            RedirectStandardOutput = true,
+            WorkingDirectory = clone.FullName,
+        };
+        using var process = Process.Start(start)!;
+        var output = await process.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);
+        await process.WaitForExitAsync(TestContext.Current.CancellationToken);
+        Assert.True(process.ExitCode == exitCode, $"{script} exited with {process.ExitCode}:\n{output}");
+        return output;
+    }
+}

@@ -1,0 +1,65 @@
+# shellcheck shell=bash
+# What --failed and --resume know about earlier runs. A part of ./nanny.
+#
+# Each selection of tests has a directory with a file for each project, to which tests/Sizes/ClassRecorder.cs appends lines of
+# "started|passed|failed|skipped CLASS TESTS SOURCES". The last line of a class counts, and the class * stands for a whole project.
+
+all_records=artifacts/test-records
+
+# Sets records and sources. With --failed, it also drops the projects without a failure.
+open_records() {
+    local project with_failures=()
+    records=$PWD/$all_records/$(sha256sum <<<"$size $release_tier ${projects[*]} $filter" | cut -c 1-16)
+    sources=$(describe_sources | sha256sum | cut -c 1-16)
+    if [[ -z $rerun ]]; then
+        rm -rf "$records"
+        mkdir -p "$records"
+    else
+        [[ -d $records ]] || refuse "These tests have not run here yet. Leave out --$rerun."
+        say "Continuing: ./nanny test ${selection[*]}"
+    fi
+    printf '%s\n' "${selection[@]}" | sed '/^$/d' >"$all_records/last"
+    for project in "${projects[@]}"; do
+        touch "$records/$project"
+        [[ -z $(failed_classes "$project") ]] || with_failures+=("$project")
+    done
+    [[ $rerun == failed ]] || return 0
+    [[ ${#with_failures[@]} -gt 0 ]] || stop "No test class has failed, so nothing was run. To finish an interrupted run, use --resume."
+    projects=("${with_failures[@]}")
+}
+
+# Everything that can invalidate a result. If git can't tell, the description matches no other.
+describe_sources() {
+    env | grep '^NANNY_' | sort || true
+    {
+        git rev-parse HEAD && git diff --no-ext-diff --binary HEAD && git ls-files -z --others --exclude-standard | xargs -0r sha256sum --
+    } 2>/dev/null || cat /proc/sys/kernel/random/uuid
+}
+
+latest_records() { awk '{ last[$2] = $0 } END { for (class in last) print last[class] }' "$records/$1"; }
+
+# A class that started and never ended may be the one that hung or crashed.
+failed_classes() { latest_records "$1" | awk '$1 == "failed" || $1 == "started" { print $2 }'; }
+
+# choose_classes PROJECT: sets class_filter to the options for its test program. NAME.earlier counts the tests that --resume leaves out.
+choose_classes() {
+    local classes=()
+    class_filter=()
+    if [[ $rerun == failed ]]; then
+        mapfile -t classes < <(failed_classes "$1")
+        [[ " ${classes[*]} " == *' * '* ]] || class_filter=(--filter-class "${classes[@]}")
+    elif [[ $rerun == resume ]]; then
+        latest_records "$1" | sed -n "/^passed .* $sources\$/p" >"$records/$1.new"
+        mv "$records/$1.new" "$records/$1"
+        mapfile -t classes < <(cut -d ' ' -f 2 "$records/$1")
+        [[ ${#classes[@]} -gt 0 ]] || return 0
+        class_filter=(--filter-not-class "${classes[@]}")
+        awk '{ tests += $3 } END { print tests }' "$records/$1" >"$results/$1.earlier"
+    fi
+}
+
+# record_exit PROJECT CODE: a failure that no class accounts for invalidates the whole project. 8 means that no test ran.
+record_exit() {
+    sed -i '/^failed [*]$/d' "$records/$1"
+    if [[ $2 -ne 0 && $2 -ne 8 && -z $(failed_classes "$1") ]]; then echo 'failed *' >"$records/$1"; fi
+}
