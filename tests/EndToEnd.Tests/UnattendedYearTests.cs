@@ -18,10 +18,9 @@ public sealed class UnattendedYearTests
         var year = await Cli.Wrap(judge).WithArguments(["--weeks", "6"]).WithValidation(CommandResultValidation.None)
             .ExecuteBufferedAsync(TestContext.Current.CancellationToken);
 
-        // The default settings ask for approvals and reboots, so only messages-that-needed-no-action can be 0.
-        var figures = year.StandardOutput.Split('\n')
-            .Where(line => line.Split(' ') is ["figure", not ("time" or "notifications-beyond-incidents"), ..]).ToList();
-        var hasMetAll = year.IsSuccess && figures.Count > 0 && figures.All(line => line.EndsWith(" met", StringComparison.Ordinal));
-        Assert.True(hasMetAll, year.StandardOutput + year.StandardError);
+        Assert.True(year.IsSuccess, year.StandardOutput + year.StandardError);
+
+        // The time depends on the machine, and the default settings send requests for approval, which are not incidents.
+        JudgedFigures.RequireAll(year.StandardOutput, "time", "notifications-beyond-incidents");
     }
 }

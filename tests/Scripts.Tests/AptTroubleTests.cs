@@ -145,7 +145,7 @@ public sealed class AptTroubleTests
     {
         await using var machine = await OneUpdate();
         await machine.Succeed("dpkg-query -s lab-web | sed '/^Conffiles/,$d' >/var/lib/dpkg/updates/0001");
-        await machine.Succeed("! apt-get -y dist-upgrade 2>&1 | grep -v 'dpkg was interrupted' | grep '^E:'");
+        Assert.Contains("dpkg was interrupted", await machine.Succeed("! apt-get -y dist-upgrade 2>&1"), StringComparison.Ordinal);
 
         (await machine.Patch("--dry-run")).Failed("dpkg-interrupted");
         await machine.Succeed("test -e /var/lib/dpkg/updates/0001");
@@ -199,7 +199,7 @@ public sealed class AptTroubleTests
 
         (await machine.Patch(["--dry-run", .. arguments])).Failed("invalid-argument", exitCode: 2);
 
-        await machine.Succeed("! ls /pwned /apt-was-called");
+        await machine.Succeed("test ! -e /pwned && test ! -e /apt-was-called");
     }
 
     [Fact]
