@@ -24,6 +24,7 @@ internal sealed class PrivatePostgres : IAsyncDisposable
     private readonly ConcurrentDictionary<string, Lazy<Task>> templates = new(StringComparer.Ordinal);
     private readonly List<string> log = [];
     private string password = RandomNumberGenerator.GetHexString(32);
+    private string[] enterNetwork = [];
     private Process? process;
     private Task ended = Task.CompletedTask;
     private int databases;
@@ -52,9 +53,16 @@ internal sealed class PrivatePostgres : IAsyncDisposable
     /// <summary>Makes a server and waits until it takes connections. <c>fsync</c> and <c>synchronous_commit</c> are on, as they are by default.</summary>
     /// <param name="maxConnections">How many connections it takes.</param>
     /// <param name="settings">Other settings of postgresql.conf by name.</param>
-    public static async Task<PrivatePostgres> Start(int maxConnections = 200, IReadOnlyDictionary<string, string>? settings = null)
+    /// <param name="network">The file of another network namespace, on whose loopback interface it listens.</param>
+    public static async Task<PrivatePostgres> Start(
+        int maxConnections = 200, IReadOnlyDictionary<string, string>? settings = null, string? network = null)
     {
         var server = new PrivatePostgres(maxConnections, settings);
+        if (network is not null)
+        {
+            server.enterNetwork = ["nsenter", $"--net={network}"];
+        }
+
         try
         {
             if (Environment.IsPrivilegedProcess)
@@ -212,7 +220,8 @@ internal sealed class PrivatePostgres : IAsyncDisposable
             $"unix_socket_directories={directory}", "dynamic_shared_memory_type=mmap"]; // in its directory, and gone with it
         var start = new ProcessStartInfo("setpriv",
         [
-            "--pdeathsig", "KILL", "unshare", .. Environment.IsPrivilegedProcess ? Array.Empty<string>() : ["--user", "--map-current-user"],
+            "--pdeathsig", "KILL", .. enterNetwork,
+            "unshare", .. Environment.IsPrivilegedProcess ? Array.Empty<string>() : ["--user", "--map-current-user"],
             "--pid", "--ipc", "--fork", "--kill-child=KILL",
             // What unshare asked the kernel for is forgotten where the user changes, so it is asked again.
             .. AsOwner("setpriv", "--pdeathsig", "KILL", $"{Programs}/postgres", "-D", Data), .. all.SelectMany(one => new[] { "-c", one }),

@@ -5,8 +5,8 @@ namespace NannyOrleans.Lab.Base;
 /// <summary>Debian with systemd and the packages that a plan names, each with its services enabled as Debian installs them.</summary>
 internal static class PackageLayers
 {
-    /// <summary>What Debian's template has beyond systemd, as far as tests need it.</summary>
-    public const string OfTemplate = "ca-certificates";
+    /// <summary>What Debian's template has beyond systemd, as far as tests need it, and the client for a server's backups.</summary>
+    public const string OfTemplate = "ca-certificates,postgresql-client";
 
     private const string Name = "packages";
 

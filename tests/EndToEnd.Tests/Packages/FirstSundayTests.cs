@@ -27,27 +27,9 @@ public sealed class FirstSundayTests : IDisposable
     private const string Address = "10.99.0.103";
     private const string Url = $"https://{Address}:8443";
     private const string Repository = "http://10.99.255.254/repo";
-    private const string Lab = $"/opt/lab/nanny-lab --dir {SystemdMachine.Lab}/pve";
 
     // "Advanced" and "Proceed" on the warning of an unknown authority. A browser without a window has no such page.
     private const int ClicksOfTheWarning = 2;
-
-    // The storages are those of Proxmox VE's installer, and the host has an address on its bridge.
-    private const string Host = $$"""
-        set -e
-        printf 'dir: local\n\tcontent iso,vztmpl,backup\n\nlvmthin: local-lvm\n\tthinpool data\n\tvgname pve\n\tcontent rootdir,images\n' |
-            {{Lab}} write storage.cfg
-        for id in 100 101 102; do {{Lab}} conf $id rootfs local-lvm:vm-$id-disk-0,size=4G; done
-        {{Lab}} conf 201 scsi0 local-lvm:vm-201-disk-0,size=32G
-        for program in sbin/pct sbin/qm sbin/pvesm bin/pvesh bin/pveam; do ln -s {{InnerLab.Host}}/usr/$program /usr/local/sbin/; done
-        bridge=$({{Lab}} serve repo /opt/repo)
-        ip link add name vmbr0 type veth peer name host netns "$bridge"
-        nsenter --net="$bridge" ip link set dev host master vmbr0 up
-        ip address add 10.99.255.11/16 dev vmbr0
-        ip link set dev vmbr0 up
-        rm -f /usr/sbin/policy-rc.d /etc/apt/sources.list
-        cp -r /opt/apt/sources.list* /etc/apt/ # the lab finds its template by the mirror that it was made from
-        """;
 
     private const string ComposeProject = """
         lab-image shop:1 one
@@ -88,7 +70,7 @@ public sealed class FirstSundayTests : IDisposable
         var line = $"curl -fsSL {Repository}/setup.sh | bash -s -- --key {key} --repository {Repository} --ip {Address}/16 "
             + "--update-commands --yes";
         var clock = Stopwatch.StartNew();
-        var said = await Run(line);
+        var said = await machine.RunToEnd(line);
         Note($"The line took {clock.Elapsed.TotalSeconds:F0} s:\n{said}");
         await Its_last_words_lead_to_a_server_that_protects_and_runs_nothing_of_others(said);
 
@@ -113,7 +95,7 @@ public sealed class FirstSundayTests : IDisposable
         await using var booted = machine = await SystemdMachine.BootAlone([(directory.PathOf("repo"), "/opt/repo"), .. InnerLab.Shared]);
         await MakeHost();
         var line = $"curl -fsSL {Repository}/setup.sh | bash -s -- --key {key} --repository {Repository} --yes";
-        password = Regex.Match(await Run($"{line} --ip {Address}/16"), @"Password: +(\S+)").Groups[1].Value;
+        password = Regex.Match(await machine.RunToEnd($"{line} --ip {Address}/16"), @"Password: +(\S+)").Groups[1].Value;
         var agent = Regex.Match(await machine.Succeed("nannyagent status"), "as agent [0-9A-Z]+").Value;
         await machine.Succeed($"""
             pct exec {ItsOwn} -- nanny-api backup nightly </dev/null &&
@@ -123,7 +105,7 @@ public sealed class FirstSundayTests : IDisposable
         foreach (var (address, option) in new[] { (Address, ""), ("10.99.0.77", "--ip 10.99.0.77/16") })
         {
             await machine.Succeed($"pct stop {ItsOwn} && pct destroy {ItsOwn}");
-            var said = await Run($"{line} --restore /root/nightly {option}");
+            var said = await machine.RunToEnd($"{line} --restore /root/nightly {option}");
             Note(said);
             Assert.Contains(option is "" ? "reconnect by themselves" : "Already registered", said, StringComparison.Ordinal);
             await Waiting.Until(
@@ -148,15 +130,9 @@ public sealed class FirstSundayTests : IDisposable
 
     private async Task MakeHost()
     {
-        await machine.StartLab(
-            "/usr/bin/nannyagent",
-            [
-                $"guest {Web} lxc pve9 on web", $"guest {Shop} lxc pve9 on shop docker", $"guest {Wiki} lxc pve9 on wiki docker",
-                $"guest {Vm} qemu pve9 on cloud",
-            ]);
-        await machine.PrepareForPackagedAgent();
-        await machine.Install(new Package("pve-container", "6.1.10"));
-        await machine.Succeed(Host);
+        await machine.BecomeNode(
+            $"guest {Web} lxc pve9 on web", $"guest {Shop} lxc pve9 on shop docker", $"guest {Wiki} lxc pve9 on wiki docker",
+            $"guest {Vm} qemu pve9 on cloud");
         await machine.Inside(Shop, ["sh", "-ec", ComposeProject]);
         await machine.Inside(Wiki, ["sh", "-ec", HelperScript]);
     }
@@ -173,16 +149,6 @@ public sealed class FirstSundayTests : IDisposable
             $"{inVm["out-data"]}",
         ];
         return [.. read.Select(version => version.Trim())];
-    }
-
-    // The line may take longer than the limit of one command.
-    private async Task<string> Run(string line)
-    {
-        await using var running = machine.Start($"{line} 2>&1; echo \"ended with $?\"");
-        await Waiting.Until(
-            () => Task.FromResult(running.Log), log => log.Contains("ended with "), "the line to end", TimeSpan.FromMinutes(10));
-        Assert.True(running.Log.Contains("ended with 0"), running.Log);
-        return running.Log;
     }
 
     private async Task Its_last_words_lead_to_a_server_that_protects_and_runs_nothing_of_others(string said)
@@ -310,7 +276,7 @@ public sealed class FirstSundayTests : IDisposable
         await machine.Succeed($"""
             set -e
             systemctl stop nannyagent
-            {Lab} clock {secondsAhead}
+            {InstallerNode.Lab} clock {secondsAhead}
             cp /opt/repo/faketime.so /usr/lib/
             pct exec {ItsOwn} -- sh -c 'cat >/usr/lib/faketime.so' </usr/lib/faketime.so
             pct exec {ItsOwn} -- sh -ec 'cd /etc/systemd/system; mkdir -p nanny-api.service.d; cat >nanny-api.service.d/clock.conf
@@ -323,7 +289,8 @@ public sealed class FirstSundayTests : IDisposable
     private async Task The_line_run_again_changes_nothing(string line)
     {
         await machine.Succeed($"{Curl("/api/protections/default")} --request DELETE");
-        Assert.Matches($"(?s)Container {ItsOwn} on pve9 is from an earlier run.*Already registered.*{password}", await Run(line));
+        var said = await machine.RunToEnd(line);
+        Assert.Matches($"(?s)Container {ItsOwn} on pve9 is from an earlier run.*Already registered.*{password}", said);
         Assert.Empty((await Ask("/api/protections")).AsArray());
         Assert.Equal("4\n", await machine.Succeed("ls /etc/pve/lxc | wc -l"));
     }
