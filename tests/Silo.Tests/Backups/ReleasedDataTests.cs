@@ -20,8 +20,12 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
     [InlineData(
         "0.1.0-83b182da-postgres", "h53T7e6ZsJEGMcxZktHw", "2026-12-29 03:52:00", "0.1.0-83b182da",
         Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("0.1.0-05759771", "h53T7e6ZsJEGMcxZktHw", "2026-12-31 19:09:00", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData(
-        "0.1.0-05759771-postgres", LastRelease.Password, LastRelease.Time, LastRelease.Name, Traits = [TestSize.Trait, TestSize.Long])]
+        "0.1.0-05759771-postgres", "h53T7e6ZsJEGMcxZktHw", "2026-12-31 19:09:00", "0.1.0-05759771",
+        Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData(
+        "0.1.0-6d53e13e-postgres", LastRelease.Password, LastRelease.Time, LastRelease.Name, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_backup_of_a_release_says_what_its_server_said(
         string release, string password, string time, string? answersOf = null)
     {
@@ -66,10 +70,12 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
     private static async Task AssertExportChangesNothing(RestoredRelease server, string release)
     {
         var export = Path.Combine(RestoredRelease.FolderOf(release), "export.yml");
+        string[] apply = ["apply", "--file", export, "--dry-run"];
 
-        var (code, lines) = await server.Ctl("apply", "--file", export, "--prune", "--dry-run");
-
-        Assert.True(code is 0 && lines.Contains("Nothing to change."), string.Join('\n', lines));
+        foreach (var (code, lines) in await Task.WhenAll(server.Ctl(apply), server.Ctl([.. apply, "--prune"])))
+        {
+            Assert.True(code is 0 && lines.Contains("Nothing to change."), string.Join('\n', lines));
+        }
     }
 
     private static async Task AssertSaysWhatWasSaid(RestoredRelease server, string release)

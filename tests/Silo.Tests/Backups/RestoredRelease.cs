@@ -92,9 +92,9 @@ internal sealed class RestoredRelease : IAsyncDisposable
 /// <summary>One server on the data of the last release, started for the first test that asks. Its tests change no setting.</summary>
 public sealed class LastRelease : IAsyncDisposable
 {
-    public const string Name = "0.1.0-05759771";
+    public const string Name = "0.1.0-6d53e13e";
     public const string Password = "h53T7e6ZsJEGMcxZktHw";
-    public const string Time = "2026-12-31 19:09:00";
+    public const string Time = "2027-01-02 13:49:00";
 
     private readonly RestoredRelease restored = new();
     private Task? started;
