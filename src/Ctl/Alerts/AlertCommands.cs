@@ -61,9 +61,11 @@ internal static class AlertCommands
         show.Arguments.Add(id);
         var list = NamedThings.Plain(
             "list", "List open alerts, the worst first.", call => List(call, call.Parsed.GetValue(ended), machines));
-        return CommandLine.Group(
+        var command = CommandLine.Group(
             "alert", "Alerts: what needs your attention.",
             machines.AddTo(NamedThings.With(list, ended, Listing.Option)), show, seen, MuteCommands.OfOneAlert(id));
+        command.Aliases.Add("alerts");
+        return command;
     }
 
     public static Task<Answer<Alert>[]> Open(Invocation call) => call.Server.ListAll<Alert>("api/alerts?state=open", call.Cancellation);
