@@ -458,6 +458,7 @@ print_site_names() {
                 else if (sub(/^(proxy_pass|ProxyPass|reverse_proxy|server|- url:|url *=)[ \t]+/, "", text)) note_backend(text)
             }
         }
+        END { if (count > 200) print "@unlisted-sites\t" (count - 200) }
         END { for (name in backends) if (!(name in is_upstream)) { print "@remote-backend"; break } }'
 }
 

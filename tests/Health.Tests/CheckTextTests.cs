@@ -71,6 +71,22 @@ public sealed class CheckTextTests
         Assert.Equal(["guest", "site on port 80", "unit shop.service"], order.Before!.Select(result => result.Name));
     }
 
+    [Theory]
+    [InlineData("@site-name\ts#.lan", 300, "Sites beyond the limit of 128: s228.lan, s229.lan, s230.lan and 169 more")]
+    [InlineData("@site-name\ts#.lan", 128, null)]
+    [InlineData("@address\t192.0.2.#\tstatic", 101, "Static addresses beyond the limit of 100: 192.0.2.200")]
+    [InlineData("@static-route\t10.#.0.0/16", 101, "Static routes beyond the limit of 100: 10.200.0.0/16")]
+    [InlineData("@firewall\tchain#\t1", 101, "Firewall chains beyond the limit of 100: chain200")]
+    [InlineData("unit u#.service", 1500, "Checks beyond the limit of 1,500: unit u1599.service")]
+    public void The_coverage_names_what_a_limit_leaves_out(string row, int count, string? expected)
+    {
+        var rows = Enumerable.Range(100, count).Select(number => $"{row}\n".Replace("#", $"{number}", StringComparison.Ordinal));
+
+        var coverage = HealthCoverage.Describe(Look(string.Concat(rows)).Results.ToProbes());
+
+        Assert.Equal(expected, coverage.NotChecked.SingleOrDefault(line => line.Contains("limit", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void The_coverage_says_what_a_pass_does_not_show()
     {

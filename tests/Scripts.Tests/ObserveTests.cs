@@ -26,6 +26,16 @@ public sealed class ObserveTests
     }
 
     [Fact]
+    public async Task Sites_beyond_the_limit_are_counted()
+    {
+        await using var machine = await DebianMachine.Start();
+
+        var observed = await Observe(machine, "seq -f 'server_name s%g.lan;' 100 399 | print_site_names");
+
+        Assert.Equal("Sites beyond the limit of 128: s228.lan, s229.lan, s230.lan and 169 more", observed.Results[0].Omitted);
+    }
+
+    [Fact]
     public async Task The_owners_iptables_rules_are_counted_and_those_of_Docker_and_fail2ban_are_not()
     {
         await using var machine = await DebianMachine.Start();

@@ -18,7 +18,6 @@ namespace NannyOrleans.Agent.HealthChecks;
 internal sealed class ClientChecks(
     MachineObservation observed, Protection policy, int? process, IReadOnlyList<IPAddress>? vmAddresses, CancellationToken stopping)
 {
-    private const int MostRequests = 256;
     private const int AtOnce = 32;
 
     private readonly RequestPlan plan = new(observed, policy);
@@ -32,27 +31,36 @@ internal sealed class ClientChecks(
     /// <summary>The port that DNS queries go to.</summary>
     public int DnsPort { get; init; } = 53;
 
+    /// <summary>Knows what <see cref="Discover()"/> has left out.</summary>
+    public CheckLimits Limits { get; } = new();
+
     /// <summary>Finds the sites, DNS server and other known servers, and reports how they answer.</summary>
     public async Task<HealthResult[]> Discover()
     {
         var sites = CreateSiteChecks(observed.Names.Sites);
-        var found = await SendAll(plan.ListFirstRequests(), request => Discover(request, sites));
-        var named = await SendAll(sites.ListNamedSites().Where(site => !plan.IsIgnored(site.Id)), request => Discover(request, sites));
+        var first = plan.ListFirstRequests().ToList();
+        var allSites = first.FindAll(request => request.Id.Type is CheckType.Site);
+        var omittedSites = allSites.Except(Limits.Take(allSites, CheckLimits.MostDefaultSites, "Default sites", site => site.Id));
+        var found = await DiscoverAll(first.Except(omittedSites), "Requests");
+        var named = await DiscoverAll(sites.ListNamedSites().Where(site => !plan.IsIgnored(site.Id)), "Requests to named sites");
         return [.. found, .. named];
+
+        Task<HealthResult[]> DiscoverAll(IEnumerable<HealthResult> requests, string title) =>
+            SendAll(Limits.Take(requests, CheckLimits.MostRequests, title, request => request.Id), request => Discover(request, sites));
     }
 
     /// <summary>Repeats the requests that were answered well. One whose port is gone gets no result.</summary>
     public Task<HealthResult[]> Repeat(IReadOnlyList<HealthResult> before)
     {
         var sites = CreateSiteChecks([.. before.Where(old => old.Id.Type is CheckType.Site).Select(site => site.Id.Name)]);
-        return SendAll(before.Where(old => old is { Id.IsRequest: true, Passed: true }), old => Repeat(old, sites), 2 * MostRequests);
+        var answered = before.Where(old => old is { Id.IsRequest: true, Passed: true });
+        return SendAll(answered.Take(2 * CheckLimits.MostRequests), old => Repeat(old, sites));
     }
 
-    private static async Task<HealthResult[]> SendAll(
-        IEnumerable<HealthResult> requests, Func<HealthResult, Task<HealthResult?>> send, int most = MostRequests)
+    private static async Task<HealthResult[]> SendAll(IEnumerable<HealthResult> requests, Func<HealthResult, Task<HealthResult?>> send)
     {
         var results = new List<HealthResult?>();
-        foreach (var some in requests.Take(most).Chunk(AtOnce))
+        foreach (var some in requests.Chunk(AtOnce))
         {
             results.AddRange(await Task.WhenAll(some.Select(send)));
         }
@@ -120,7 +128,7 @@ internal sealed class ClientChecks(
         ? plan.ListAddresses(request, listeners)
         : [.. vmAddresses.Where(address => listeners.Any(listener => listener.IsReachedAt(address)))];
 
-    private SiteChecks CreateSiteChecks(IReadOnlyList<string> names) => new(names, FindSite, stopping);
+    private SiteChecks CreateSiteChecks(IReadOnlyList<string> names) => new(names, FindSite, Limits, stopping);
 
     // Where a redirect to another port of the machine leads; null unless that port may get requests too.
     private MachineNetwork? FindSite(CheckId site)

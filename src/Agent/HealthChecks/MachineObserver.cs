@@ -126,9 +126,11 @@ internal sealed class MachineObserver(Host host, PveGuest? guest, ProtectionOrde
         var network =
             new MachineNetwork(vmAddresses ?? [IPAddress.Loopback, IPAddress.IPv6Loopback, .. ParseRoutable(order.Address)], process);
         var owners = Task.WhenAll(configured.Where(probe => probe.Command is null).Select(probe => network.Run(probe, stopping)));
-        var requests = SendRequests(new ClientChecks(observed, order.Policy, process, vmAddresses, stopping), before);
+        var checks = new ClientChecks(observed, order.Policy, process, vmAddresses, stopping);
+        var requests = SendRequests(checks, before);
         await Task.WhenAll(owners, requests);
-        return observed with { Results = [.. observed.Results, .. (await owners).SelectMany(some => some).ToChecks(), .. await requests] };
+        var inside = checks.Limits.NoteOmitted(observed.Results);
+        return observed with { Results = [.. inside, .. (await owners).SelectMany(some => some).ToChecks(), .. await requests] };
     }
 
     private async Task<HealthResult[]> SendRequests(ClientChecks checks, IReadOnlyList<HealthResult>? before)

@@ -8,12 +8,13 @@ namespace NannyOrleans.Agent.HealthChecks;
 /// <summary>Requests the front pages of a machine's sites, and follows redirects that stay on the machine.</summary>
 /// <param name="names">The names of the machine's sites.</param>
 /// <param name="findSite">Finds the way to another port of the machine; null if that port gets no requests.</param>
+/// <param name="limits">Notes the names that are left out.</param>
 /// <param name="stopping">Cancels the requests.</param>
-internal sealed class SiteChecks(IReadOnlyList<string> names, Func<CheckId, MachineNetwork?> findSite, CancellationToken stopping)
+internal sealed class SiteChecks(
+    IReadOnlyList<string> names, Func<CheckId, MachineNetwork?> findSite, CheckLimits limits, CancellationToken stopping)
 {
     private const int FirstRequests = 3;
     private const int MostRedirects = 5;
-    private const int MostCertificateNames = 20;
     private const int TooManyRequests = 429;
 
     private readonly ConcurrentBag<HealthResult> namedSites = [];
@@ -31,7 +32,9 @@ internal sealed class SiteChecks(IReadOnlyList<string> names, Func<CheckId, Mach
         {
             // A server may reject every name that it doesn't know.
             var configured = RequestRules.HasVirtualHosts(listener) ? names : [];
-            foreach (var name in configured.Concat(first.CertificateNames.Take(MostCertificateNames)))
+            var others = first.CertificateNames.Except(configured);
+            var certified = limits.Take(others, CheckLimits.MostCertificateNames, "Names in a certificate", name => name);
+            foreach (var name in configured.Concat(certified))
             {
                 namedSites.Add(site with { Id = CheckId.Site(listener.Port, name) });
             }

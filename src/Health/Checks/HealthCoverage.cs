@@ -51,7 +51,7 @@ public sealed record HealthCoverage(IReadOnlyList<string> Checked, IReadOnlyList
 
     private static List<string> ListNotChecked(HealthResult[] results, HealthResult[] passed)
     {
-        var lines = new List<string>();
+        var lines = results.SelectMany(result => result.Omitted?.Split('\n') ?? []).ToList();
         var requested = results.Where(result => result.Id.IsRequest).Select(result => result.Id.RequestPort.Port).ToHashSet();
         var onlyOpen = passed.Where(result => result.Id.IsPort && !requested.Contains(result.Id.Port));
         Add(lines, "Whether these ports answer correctly, because they get no requests", onlyOpen.Select(result => NamePort(result.Id)));

@@ -40,6 +40,9 @@ public sealed record HealthResult(CheckId Id, CheckFailure? Failure = null)
     /// <inheritdoc cref="ProbeResult.IsClient"/>
     public bool IsClient { get; init; }
 
+    /// <inheritdoc cref="ProbeResult.Omitted"/>
+    public string? Omitted { get; init; }
+
     /// <summary>True when the check passed.</summary>
     public bool Passed => Failure is null;
 

@@ -20,6 +20,7 @@ public static class WireResults
             HasBacklog = wire.HasBacklog,
             IsManual = wire.IsManual,
             IsClient = wire.IsClient,
+            Omitted = wire.Omitted,
         };
     }
 
@@ -38,6 +39,7 @@ public static class WireResults
         HasBacklog = result.HasBacklog,
         IsManual = result.IsManual,
         IsClient = result.IsClient,
+        Omitted = result.Omitted,
     };
 
     /// <summary>Writes a list of results in their released form.</summary>

@@ -10,10 +10,6 @@ namespace NannyOrleans.Health.Observations;
 /// </summary>
 public static class ObservationReader
 {
-    private const int MostResults = 1500;
-    private const int MostNetworkResults = 100;
-    private const int MostSiteNames = 128;
-
     /// <summary>Reads an observation.</summary>
     /// <param name="facts">The script's output.</param>
     /// <param name="commands">The owner's commands, which the script names by their position.</param>
@@ -23,21 +19,25 @@ public static class ObservationReader
         var processes = facts.Find("@process").Select(ProcessState.Parse).OfType<ProcessState>().ToList();
         var sockets = facts.Find("@socket").Select(Listener.ParseSocket);
         var published = facts.Find("@published").Select(Listener.ParsePublished);
-        Listener[] listeners = [.. sockets.Concat(published).OfType<Listener>().OrderBy(listener => listener.Port).Take(MostResults)];
+        var limits = new CheckLimits();
+        var allListeners = sockets.Concat(published).OfType<Listener>().OrderBy(listener => listener.Port);
+        var listeners = limits.Take(allListeners, CheckLimits.MostResults, "Listening sockets", listener => listener.PortId);
+        var names = ReadNames(facts, limits);
 
         var results = facts.Rows.Select(row => ReadResult(row, commands)).OfType<HealthResult>().ToList();
-        results.AddRange(ReadNetwork(facts));
+        results.AddRange(ReadNetwork(facts, limits));
         var ofUnits = units.Values.Select(unit => unit.ToResult()).OfType<HealthResult>();
         results.AddRange(ofUnits.OrderBy(result => result.Id.ToString(), StringComparer.Ordinal));
         results.AddRange(new PortReader(facts, units, processes, listeners).Read());
-        return new([.. results.DistinctBy(result => result.Id).Take(MostResults)])
+        var kept = limits.Take(results.DistinctBy(result => result.Id), CheckLimits.MostResults, "Checks", result => result.Id);
+        return new(limits.NoteOmitted(kept))
         {
             Units = units,
             Processes = processes,
             Listeners = listeners,
-            Load = MachineLoad.Parse(facts.Find("@clock").FirstOrDefault(), facts.Find("@work").Take(MostResults)),
-            Addresses = [.. facts.Find("@address").Select(ReadAddress).OfType<IPAddress>().Take(MostNetworkResults)],
-            Names = ReadNames(facts),
+            Load = MachineLoad.Parse(facts.Find("@clock").FirstOrDefault(), facts.Find("@work").Take(CheckLimits.MostResults)),
+            Addresses = [.. facts.Find("@address").Select(ReadAddress).OfType<IPAddress>().Take(CheckLimits.MostNetworkResults)],
+            Names = names,
             IsFirewallKnown = facts.Has("@firewall-read"),
         };
     }
@@ -84,22 +84,23 @@ public static class ObservationReader
     private static CheckFailure? ReadFailure(string text) =>
         string.IsNullOrWhiteSpace(text) ? null : CheckText.ReadFailure(PlainText.Of(text.Trim(), 200));
 
-    private static IEnumerable<HealthResult> ReadNetwork(FactSheet facts)
+    private static IEnumerable<HealthResult> ReadNetwork(FactSheet facts, CheckLimits limits)
     {
         var addresses = facts.Find("@address").Where(fields => fields is [_, "static"]).Select(ReadAddress).OfType<IPAddress>();
-        foreach (var address in addresses.Take(MostNetworkResults))
+        foreach (var address in limits.Take(addresses, CheckLimits.MostNetworkResults, "Static addresses", address => address))
         {
             yield return new(new(CheckType.Address, $"{address}"));
         }
 
-        foreach (var network in facts.FindNames("@static-route").Take(MostNetworkResults))
+        var routes = facts.FindNames("@static-route");
+        foreach (var network in limits.Take(routes, CheckLimits.MostNetworkResults, "Static routes", route => route))
         {
             yield return new(new(CheckType.Route, PlainText.Of(network, 60)));
         }
 
         // nftables and the legacy iptables can each have a chain of the same name.
         var chains = facts.Find("@firewall").Where(fields => fields.Length >= 2).GroupBy(fields => PlainText.Of(fields[0], 80));
-        foreach (var chain in chains.Take(MostNetworkResults))
+        foreach (var chain in limits.Take(chains, CheckLimits.MostNetworkResults, "Firewall chains", chain => chain.Key))
         {
             var rules = chain.Take(2).Sum(fields => (int)Math.Clamp(FactSheet.ReadNumber(fields[1]) ?? 0, 0, 1_000_000));
             yield return new(new(CheckType.FirewallChain, chain.Key)) { Rules = rules };
@@ -109,11 +110,13 @@ public static class ObservationReader
     private static IPAddress? ReadAddress(string[] fields) =>
         fields is [var text, ..] && IPAddress.TryParse(text, out var address) ? address : null;
 
-    private static ServedNames ReadNames(FactSheet facts)
+    private static ServedNames ReadNames(FactSheet facts, CheckLimits limits)
     {
+        var sites = FindHostNames("@site-name").Order(StringComparer.Ordinal);
+        var unlisted = facts.FindNames("@unlisted-sites").Select(FactSheet.ReadNumber).FirstOrDefault() ?? 0;
         return new()
         {
-            Sites = [.. FindHostNames("@site-name").Order(StringComparer.Ordinal).Take(MostSiteNames)],
+            Sites = limits.Take(sites, CheckLimits.MostSiteNames, "Sites", site => site, (int)Math.Clamp(unlisted, 0, 1_000_000)),
             HasRemoteBackends = facts.Has("@remote-backend"),
             Lookups = [.. FindHostNames("@lookup").Take(2)],
             Forwarder = facts.Find("@forwarder").Select(ReadAddress).FirstOrDefault(address => address is not null),

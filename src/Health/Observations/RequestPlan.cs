@@ -13,8 +13,6 @@ public sealed class RequestPlan(MachineObservation observed, Protection policy)
     /// <summary>The name in <c>ignore</c> that stands for all sites.</summary>
     public const string AllSites = "sites";
 
-    private const int MostDefaultSites = 64;
-
     private readonly ILookup<CheckId, Listener> byPort = observed.Listeners.ToLookup(listener => listener.PortId);
 
     /// <summary>True when the last request to a site used TLS.</summary>
@@ -31,7 +29,6 @@ public sealed class RequestPlan(MachineObservation observed, Protection policy)
     public IEnumerable<HealthResult> ListFirstRequests()
     {
         var results = observed.Results.DistinctBy(result => result.Id).ToDictionary(result => result.Id);
-        var sites = 0;
         foreach (var port in byPort.Select(group => group.Key))
         {
             // A port without a check comes and goes by itself, like that of a login or a job.
@@ -43,10 +40,7 @@ public sealed class RequestPlan(MachineObservation observed, Protection policy)
 
             foreach (var id in ListRequests(listeners).Where(id => !IsIgnored(id)))
             {
-                if (id.Type is not CheckType.Site || ++sites <= MostDefaultSites)
-                {
-                    yield return new(id) { Kind = keeper.Kind };
-                }
+                yield return new(id) { Kind = keeper.Kind };
             }
         }
     }

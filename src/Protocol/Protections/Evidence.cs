@@ -97,5 +97,6 @@ public sealed record Evidence
         && (Watched is null || (Watched.Count <= MaxProbes && Watched.All(name => name is { Length: <= 1000 })));
 
     private static bool IsSound(ProbeResult? probe) =>
-        probe is { Name.Length: <= 1000, Problem: not { Length: > 1000 }, Owner: not { Length: > 1000 }, Run: not { Length: > 100 } };
+        probe is { Name.Length: <= 1000, Problem: not { Length: > 1000 }, Owner: not { Length: > 1000 }, Run: not { Length: > 100 } }
+        && probe.Omitted is not { Length: > 4000 };
 }

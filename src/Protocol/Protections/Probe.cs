@@ -97,6 +97,10 @@ public sealed record ProbeResult(string Name, string? Problem = null)
     /// <summary>True for a unit that has a TCP connection to a service on another machine.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsClient { get; init; }
+
+    /// <summary>Of the check <c>guest</c>: one line for each limit that has left something unchecked; null from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Omitted { get; init; }
 }
 
 /// <summary>Why a probe may change without an update.</summary>

@@ -186,6 +186,18 @@ public sealed class ClientChecksTests
     }
 
     [Fact]
+    public async Task Sites_that_get_no_request_because_of_the_limit_are_reported()
+    {
+        using var site = new Site { Answer = _ => BadGateway };
+        var checks = Ask(site.Look([.. Enumerable.Range(100, CheckLimits.MostRequests + 1).Select(number => $"s{number}.lan")]));
+
+        await checks.Discover();
+
+        var machine = Assert.Single(checks.Limits.NoteOmitted([new(CheckId.Machine)]));
+        Assert.Equal($"Requests to named sites beyond the limit of 256: site s356.lan on port {site.Port}", machine.Omitted);
+    }
+
+    [Fact]
     public async Task The_names_in_a_certificate_are_checked_where_no_configuration_was_found()
     {
         using var site = new Site(usesTls: true) { CertificateNames = ["git.lan", "*.lan"] };

@@ -9,7 +9,10 @@ internal static class LimitsPage
     private const BindingFlags Any = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
 
     private static readonly string[] Assemblies =
-        ["nanny-api", "nanny-silo", "nannyctl", "NannyOrleans.Contracts", "NannyOrleans.Domain", "NannyOrleans.Protocol"];
+    [
+        "nanny-api", "nanny-silo", "nannyctl", "NannyOrleans.Contracts", "NannyOrleans.Domain", "NannyOrleans.Health",
+        "NannyOrleans.Protocol",
+    ];
 
     private static readonly OrderedDictionary<string, Limit[]> Areas = new()
     {
@@ -71,6 +74,12 @@ internal static class LimitsPage
         [
             new("Scopes with a protection", "ProtectionScopes.MaxCount"),
             new("Your own health checks of a guest", "Protection.MaxProbes"),
+            new("Units, containers, ports and other checks inside a machine", "CheckLimits.MostResults"),
+            new("Static addresses, static routes and firewall chains that are checked, each", "CheckLimits.MostNetworkResults"),
+            new("Site names that are checked, from the configuration of a machine's web servers", "CheckLimits.MostSiteNames"),
+            new("Further site names from one certificate", "CheckLimits.MostCertificateNames"),
+            new("Ports whose default site is checked", "CheckLimits.MostDefaultSites"),
+            new("Named sites that are checked, counting each port separately", "CheckLimits.MostRequests"),
             new("Services in `never_restart` of one scope", "Protection.MaxNeverRestart"),
             new("The same in all scopes of a machine; with more, none of its services is restarted", "ServiceRestart.MaxNever"),
             new("The least time for which the snapshot before a release upgrade is kept", "ProtectionScopes.ReleaseKeepDays", "days"),
