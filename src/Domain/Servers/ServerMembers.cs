@@ -19,6 +19,14 @@ public sealed record ServerMember(string Name, string Role)
 
     /// <summary>When it last reported. This is only stored while it is missing, and null otherwise.</summary>
     public DateTimeOffset? LastSeenAt { get; init; }
+
+    /// <summary>True when both run on one machine, and one could take the other's place.</summary>
+    public bool CanReplace(ServerMember other)
+    {
+        // Loopback and VRRP interfaces have the same address on many machines.
+        var isSameMachine = Macs.Intersect(other.Macs).Any(mac => !mac.StartsWith("00:00:", StringComparison.Ordinal));
+        return isSameMachine && (Role == other.Role || Role is "server" || other.Role is "server");
+    }
 }
 
 /// <summary>The servers of this installation, and the addresses of its database. A step that changes nothing returns the same.</summary>
@@ -31,6 +39,9 @@ public sealed record ServerMembers
 
     // Kubernetes starts the new pod before it stops the old one.
     private static readonly TimeSpan Overlap = TimeSpan.FromMinutes(3);
+
+    // The time of a last report is calculated from two clocks.
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(1);
 
     /// <summary>The servers, by name.</summary>
     public IReadOnlyList<ServerMember> All { get; init; } = [];
@@ -55,6 +66,13 @@ public sealed record ServerMembers
 
         return next.With(member with { JoinedAt = known?.JoinedAt ?? now, LastSeenAt = null });
     }
+
+    /// <summary>
+    /// True when a silent member is only a server's former name, which changes with its database, address, role and host name. That
+    /// server is on the same machine and never ran beside it. An id in the data directory wouldn't do, because servers may share one.
+    /// </summary>
+    public bool IsRenamed(ServerMember silent, DateTimeOffset lastSeen) => All.Any(other =>
+        other.JoinedAt > silent.JoinedAt && other.JoinedAt > (silent.LastSeenAt ?? lastSeen) - ClockTolerance && other.CanReplace(silent));
 
     /// <summary>Marks a server as missing, or drops it if it is a container that another one has replaced.</summary>
     public ServerMembers Miss(ServerMember member, DateTimeOffset lastSeen)

@@ -67,10 +67,16 @@ internal sealed class ServerMembersGrain([PersistentState("members")] IPersisten
         var next = stored.State.Hear(report.Member, report.DatabaseAddresses ?? [], now);
         foreach (var member in next.All)
         {
-            var silence = clock.GetElapsedTime(heard.TryGetValue(member.Name, out var last) ? last.At : activatedAt);
+            var isHeard = heard.TryGetValue(member.Name, out var last);
+            var silence = clock.GetElapsedTime(isHeard ? last.At : activatedAt);
+            var isOnline = isHeard && silence < ServerMembers.MissingAfter;
             if (report.DatabaseAddresses is null && member.Name != report.Member.Name)
             {
                 next = next.Without(member.Name); // SQLite data is on one machine, so this is an earlier name of it.
+            }
+            else if (!isOnline && next.IsRenamed(member, now - silence))
+            {
+                next = next.Without(member.Name);
             }
             else if (silence >= ServerMembers.MissingAfter)
             {

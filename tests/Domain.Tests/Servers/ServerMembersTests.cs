@@ -33,6 +33,25 @@ public sealed class ServerMembersTests
         Assert.Equal(left, members.Miss(members.All[0], Some.Noon.AddHours(1)).All.Count);
     }
 
+    [Theory] // the first one is last seen after an hour
+    [InlineData("bc:24:11:00:00:01", "server", 61, true)]
+    [InlineData("bc:24:11:00:00:01", "silo", 60, true)]
+    [InlineData("bc:24:11:00:00:01", "silo", 30, false)] // they ran side by side
+    [InlineData("bc:24:11:00:00:01", "api", 61, false)]
+    [InlineData("bc:24:11:00:00:02", "silo", 61, false)]
+    public void A_server_does_not_miss_its_former_name(string mac, string role, int joinedAfterMinutes, bool isRenamed)
+    {
+        const string Loopback = "00:00:00:00:00:00";
+        var lastSeen = Some.Noon.AddHours(1);
+        var members = new ServerMembers().Hear(new("first", "silo") { Macs = [Loopback, "bc:24:11:00:00:01"] }, [], Some.Noon)
+            .Hear(new("first@192.0.2.11", role) { Macs = [Loopback, mac] }, [], Some.Noon.AddMinutes(joinedAfterMinutes));
+        var alreadyMissing = members.Miss(members.All[0], lastSeen);
+
+        Assert.Equal(isRenamed, members.IsRenamed(members.All[0], lastSeen));
+        Assert.Equal(isRenamed, alreadyMissing.IsRenamed(alreadyMissing.All[0], lastSeen.AddDays(9)));
+        Assert.False(members.IsRenamed(members.All[1], lastSeen));
+    }
+
     [Fact]
     public void The_latest_database_addresses_are_kept()
     {

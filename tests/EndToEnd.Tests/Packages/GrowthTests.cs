@@ -148,6 +148,7 @@ public sealed class GrowthTests(Releases releases) : IClassFixture<Releases>, IA
         }
 
         await Until("/api/server", server => server["members"]?.AsArray().Count(one => $"{one!["status"]}" is "online") is 3);
+        Assert.Equal(3, (await Get("/api/server"))["members"]!.AsArray().Count);
     }
 
     private async Task MoveHostsBehindHaproxy()
