@@ -15,6 +15,11 @@ internal static class PostgresMoveVerb
     /// <returns>The exit code: 0 when it is done, 1 when it can't be, 2 for wrong arguments.</returns>
     public static async Task<int> Run(string[] args)
     {
+        if (args is [Verb, BackupVerbs.Check])
+        {
+            return await ServerProcess.RunCommand(() => PostgresMove.Check(ServerSettings.ForCommand()));
+        }
+
         if (args is not [Verb])
         {
             await Console.Error.WriteLineAsync($"usage: nanny-api {Verb}, with the new database in NANNY_Silo__Postgres");

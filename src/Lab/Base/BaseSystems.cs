@@ -33,6 +33,9 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
     /// <summary>The directories <c>gawk</c>, <c>mawk</c> and <c>busybox</c>, each with an <c>awk</c> that runs on any system.</summary>
     private const string Awks = "awks";
 
+    /// <summary>A directory with Debian's newest <c>pg_dump</c>, <c>pg_restore</c> and <c>psql</c>, which run on any system.</summary>
+    private const string PostgresClient = "postgres-client";
+
     private const string Host = "host-";
 
     /// <summary>What can be asked for: plain Debian by release, and what stands on it.</summary>
@@ -52,6 +55,7 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
         Receivers,
         Ceph,
         Awks,
+        PostgresClient,
         .. DebianSystem.Releases,
     ];
 
@@ -71,11 +75,11 @@ internal sealed class BaseSystems(string cache, string? mirror, Action<string> s
             return $"{layer}/upper:{below}";
         }
 
-        if (name is Awks)
+        if (name is Awks or PostgresClient)
         {
             var below = await debian.Ready(BaseRootfs.Release, cancellationToken);
             string[] arguments = [mirror ?? DebianSystem.Mirror(), await DebianSystem.ReadExpirySetting()];
-            return $"{new Layer(cache, below, say).Ready(Awks, Resource.Text("layer/awks.sh"), arguments)}/own";
+            return $"{new Layer(cache, below, say).Ready(name, Resource.Text($"layer/{name}.sh"), arguments)}/own";
         }
 
         if (name is ThinPool)

@@ -4,9 +4,22 @@ using NannyOrleans.Silo.Storage;
 
 namespace NannyOrleans.Silo.Backups;
 
-/// <summary>Puts a backup where a server will find it. It overwrites nothing.</summary>
+/// <summary>Puts a backup where a server will find it. It overwrites nothing, and a failure leaves the data as it was.</summary>
 internal static class BackupReading
 {
+    /// <summary>Checks what can be checked while the server is still running, and changes nothing.</summary>
+    /// <exception cref="CannotStartException">The backup can't be restored here.</exception>
+    public static async Task<BackupContents> Check(SiloOptions options, string directory)
+    {
+        var contents = BackupContents.Read(directory, BackupContents.StoreOf(options));
+        if (options.OnPostgres)
+        {
+            await PostgresDump.CheckEmpty(options);
+        }
+
+        return contents;
+    }
+
     /// <summary>Puts it there.</summary>
     /// <param name="options">The server's settings.</param>
     /// <param name="directory">The backup.</param>
@@ -15,100 +28,78 @@ internal static class BackupReading
     /// <exception cref="CannotStartException">It is no whole backup, or there is something already.</exception>
     public static async Task<string> Restore(SiloOptions options, string directory, bool replaces = false)
     {
-        var contents = BackupContents.Read(directory, BackupContents.StoreOf(options));
+        var contents = await Check(options, directory);
         options.MakeDataDirectory();
         var restored = new RestoredBackup(contents.MadeAt, TimeProvider.System.GetUtcNow());
         var keys = contents.SmallFiles();
-        var aside = replaces ? options.PathOf($"replaced-{restored.RestoredAt:yyyy-MM-ddTHHmmss}Z") : null;
+        var aside = options.PathOf($"replaced-{restored.RestoredAt:yyyy-MM-ddTHHmmss}Z");
         var where = options.OnPostgres
-            ? await IntoPostgres(options, directory, keys, restored, aside)
-            : IntoSqlite(options, directory, keys, restored, aside);
+            ? await IntoPostgres(options, directory, keys, restored, aside, replaces)
+            : IntoSqlite(options, directory, keys, restored, aside, replaces);
         var earlier = Directory.Exists(aside) ? $" The previous data is in {aside}." : null;
         return $"The backup of {contents.MadeAt:u} is in {where}.{earlier} Start the servers now. All schedules are paused. "
-            + "When the hosts have connected, check the held packages and settings. Then run: nannyctl schedule resume";
-    }
-
-    private static void MoveAside(SiloOptions options, IEnumerable<string> files, string aside)
-    {
-        foreach (var file in files.SelectMany(file => (string[])[file, $"{file}-wal", $"{file}-shm"]))
-        {
-            if (File.Exists(options.PathOf(file)))
-            {
-                Directory.CreateDirectory(aside, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-                File.Move(options.PathOf(file), Path.Combine(aside, file));
-            }
-        }
+            + "No task changes a machine until you resume them, and nannyctl status lists the waiting work. "
+            + "When the nodes have connected, check that work, your holds and your settings. Then run: nannyctl schedule resume";
     }
 
     private static string IntoSqlite(
-        SiloOptions options, string directory, IReadOnlyList<string> keys, RestoredBackup restored, string? aside)
+        SiloOptions options, string directory, IReadOnlyList<string> keys, RestoredBackup restored, string aside, bool replaces)
     {
         using var only = new DataDirectoryLock(options, restoring: true);
         var begun = options.PathOf(DataDirectoryLock.Restoring);
         string[] files = [.. keys, .. BackupContents.Databases];
-        if (aside is not null)
+        var existing = files.Except([HttpsFiles.PlainPortClosed]).Select(options.PathOf).FirstOrDefault(File.Exists);
+        if (existing is not null && !replaces && !File.Exists(begun))
         {
-            var needed = files.Sum(file => new FileInfo(Path.Combine(directory, file)).Length);
-            if (new DriveInfo(options.DataDirectory).AvailableFreeSpace < needed)
-            {
-                throw new CannotStartException($"The backup needs {(needed >> 20) + 1} MiB beside the current data. Free some space.");
-            }
-
-            BackupFiles.Write(begun, []); // first, so that no server starts on half of the files
-            MoveAside(options, files.Union([HttpsFiles.Authority]), aside);
+            throw new CannotStartException($"{existing} is there already. To move the data aside, add --replace.");
         }
 
-        if (!File.Exists(begun)) // or what is there comes from a restore that was cut off, and is written once more
+        using var swap = new FileSwap(options, aside);
+        var needed = files.Sum(file => new FileInfo(Path.Combine(directory, file)).Length);
+        if (new DriveInfo(options.DataDirectory).AvailableFreeSpace < needed)
         {
-            if (files.Except([HttpsFiles.PlainPortClosed]).FirstOrDefault(file => File.Exists(options.PathOf(file))) is { } there)
-            {
-                throw new CannotStartException($"{options.PathOf(there)} is there already. To move the data aside, add --replace.");
-            }
-
-            BackupFiles.Write(begun, []);
+            throw new CannotStartException($"The backup needs {(needed >> 20) + 1} MiB beside the current data. Free some space.");
         }
 
         foreach (var file in files)
         {
-            File.Delete(options.PathOf($"{file}-wal")); // another database's
-            File.Delete(options.PathOf($"{file}-shm"));
-            BackupFiles.Copy(Path.Combine(directory, file), options.PathOf(file));
+            BackupFiles.Copy(Path.Combine(directory, file), swap.Stage(file));
         }
 
-        new RestoreMarkFile(options).Write(restored);
+        BackupFiles.Write(swap.Stage(RestoreMarkFile.Name), RestoreMarkFile.Serialize(restored));
+        var journals = BackupContents.Databases.SelectMany(file => (string[])[$"{file}-wal", $"{file}-shm"]);
+        string[] previous = [.. files, .. journals, RestoreMarkFile.Name];
+        swap.Apply(replaces ? previous.Union([HttpsFiles.Authority]) : previous, begun);
         File.Delete(begun);
+        swap.Commit();
         return Path.GetFullPath(options.DataDirectory);
     }
 
     private static async Task<string> IntoPostgres(
-        SiloOptions options, string directory, IReadOnlyList<string> keys, RestoredBackup restored, string? aside)
+        SiloOptions options, string directory, IReadOnlyList<string> keys, RestoredBackup restored, string aside, bool replaces)
     {
-        await PostgresDump.CheckEmpty(options);
-        if (aside is not null)
-        {
-            MoveAside(options, keys, aside);
-        }
-
+        using var swap = new FileSwap(options, aside);
+        var changed = new List<string>();
         foreach (var key in keys)
         {
             var (saved, path) = (Path.Combine(directory, key), options.PathOf(key));
-            if (!File.Exists(path))
+            if (File.Exists(path) && File.ReadAllBytes(path).AsSpan().SequenceEqual(File.ReadAllBytes(saved)))
             {
                 continue;
             }
 
-            if (!File.ReadAllBytes(path).AsSpan().SequenceEqual(File.ReadAllBytes(saved)))
+            if (File.Exists(path) && !replaces)
             {
                 throw new CannotStartException($"{path} is another key than the backup's. To move the keys aside, add --replace.");
             }
+
+            BackupFiles.Copy(saved, swap.Stage(key));
+            changed.Add(key);
         }
 
-        // All of it or nothing; keys that are there without it do no harm, and the same ones are no hindrance when this is done again.
-        foreach (var key in keys.Where(key => !File.Exists(options.PathOf(key))))
-        {
-            BackupFiles.Copy(Path.Combine(directory, key), options.PathOf(key));
-        }
-
-        return await PostgresDump.Restore(options, Path.Combine(directory, BackupContents.Dump), restored);
+        var dump = Path.Combine(directory, BackupContents.Dump);
+        var database = await PostgresDump.Restore(options, dump, restored, beforeCommit: () => swap.Apply(changed));
+        swap.Commit();
+        return $"the database {database}";
     }
 }

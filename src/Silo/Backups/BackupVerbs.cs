@@ -5,6 +5,9 @@ namespace NannyOrleans.Silo.Backups;
 /// <summary>The verbs <c>backup DIRECTORY</c> and <c>restore DIRECTORY</c>, which both server programs know.</summary>
 public static class BackupVerbs
 {
+    /// <summary>The option with which a command only checks its input, so that a mistake needn't stop the server.</summary>
+    public const string Check = "--check";
+
     private const string Backup = "backup";
     private const string Restore = "restore";
     private const string Replace = "--replace";
@@ -22,10 +25,11 @@ public static class BackupVerbs
     /// <returns>The process's exit code: 0 when it is done, 1 when it can't be, 2 for wrong arguments.</returns>
     public static async Task<int> Run(string[] args)
     {
-        var replaces = args is [Restore, ..] && args.Contains(Replace);
-        if (args.Where(argument => !replaces || argument is not Replace).ToArray() is not [var verb, { Length: > 0 } named])
+        string[] switches = args is [Restore, ..] ? [.. args.Intersect([Replace, Check])] : [];
+        var replaces = switches.Contains(Replace);
+        if (args.Where(argument => !switches.Contains(argument)).ToArray() is not [var verb, { Length: > 0 } named])
         {
-            var option = args[0] is Restore ? $" [{Replace}]" : null;
+            var option = args[0] is Restore ? $" [{Replace}] [{Check}]" : null;
             await Console.Error.WriteLineAsync($"usage: {AppDomain.CurrentDomain.FriendlyName} {args[0]} DIRECTORY{option}");
             return 2;
         }
@@ -34,6 +38,13 @@ public static class BackupVerbs
         {
             var options = ServerSettings.ForCommand();
             var directory = Path.GetFullPath(named);
+            if (switches.Contains(Check))
+            {
+                var contents = await BackupReading.Check(options, directory);
+                await Console.Out.WriteLineAsync($"The backup of {contents.MadeAt:u} is complete. Nothing was restored.");
+                return;
+            }
+
             var work = verb is Backup ? BackupWriting.Write(options, directory) : BackupReading.Restore(options, directory, replaces);
             await Console.Out.WriteLineAsync(await work);
             NoteBackup(options);

@@ -1,154 +1,166 @@
-using System.ComponentModel;
-using System.Diagnostics;
+using System.Text;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Silo.Storage;
 using Npgsql;
 
 namespace NannyOrleans.Silo.Backups;
 
-/// <summary>The PostgreSQL database by its own programs, <c>pg_dump</c> and <c>pg_restore</c>, which know how to copy it while others write.</summary>
+/// <summary>Dumps and restores the server's part of a PostgreSQL database, which other applications may share.</summary>
 internal static class PostgresDump
 {
+    // The schema in which the server finds its tables, and the one in which it creates new ones. They are normally the same.
+    private const string OwnSchemas = """
+        SELECT nspname::text FROM pg_namespace
+        WHERE nspname = current_schema() OR oid = (SELECT relnamespace FROM pg_class WHERE oid = to_regclass('orleansstorage'))
+        """;
+
+    private const string CheckSearchPath = """
+        DO $$ BEGIN
+            IF to_regclass('orleansstorage') IS NULL THEN
+                RAISE 'The server would not find the restored tables. Add this to its connection string: Search Path=%',
+                    (SELECT relnamespace::regnamespace FROM pg_class WHERE relname = 'orleansstorage' ORDER BY oid DESC LIMIT 1);
+            END IF;
+        END $$;
+        """;
+
     /// <summary>Writes a dump, all of it as it is at one instant.</summary>
     public static async Task Write(SiloOptions options, string path)
     {
         await using var file = BackupFiles.Create(path);
+        await using var database = PostgresDatabase.Open(options);
+        await using var connection = await Connect(database);
+        var client = await PostgresClient.Create(options, connection);
+        var schemas = await Query(connection, $"SELECT quote_ident(nspname) FROM ({OwnSchemas}) own");
+        if (schemas is [])
+        {
+            throw new CannotStartException($"The database {connection.Database} has no schema of this server. Check its Search Path.");
+        }
 
-        // Not which silos run: after a restore none of those does, and the new ones would try to reach them.
-        var source = await FindPrimary(options);
-        await Run(source, "pg_dump", dump => BackupRoom.Copy(options, dump, file), "--format=custom", "--no-owner", "--no-privileges",
-            "--exclude-table-data=orleansmembership*", $"--exclude-table={RestoreMarkTable.Name}");
+        // The list of silos is left out, because new silos would try to reach them after a restore.
+        string[] arguments =
+        [
+            "--format=custom", "--no-password", "--no-owner", "--no-privileges", .. schemas.Select(schema => $"--schema={schema}"),
+            "--exclude-table-data=*.orleansmembership*", $"--exclude-table=*.{RestoreMarkTable.Name}",
+        ];
+        await client.Run("pg_dump", arguments, dump => BackupRoom.Copy(options, dump.StandardOutput.BaseStream, file));
         file.Flush(flushToDisk: true);
     }
 
-    /// <exception cref="CannotStartException">The database has tables.</exception>
+    /// <exception cref="CannotStartException">The server's schema has tables.</exception>
     public static async Task CheckEmpty(SiloOptions options)
     {
         await using var database = PostgresDatabase.Open(options);
-        await using var connection = await database.OpenConnectionAsync();
-        await using var command = new NpgsqlCommand(
-            "SELECT count(*) FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema') "
-            + $"AND tablename <> '{RestoreMarkTable.Name}'",
-            connection);
-        if (await command.ExecuteScalarAsync() is not 0L)
+        await using var connection = await Connect(database);
+        var tables = await Query(connection, $"SELECT tablename::text FROM pg_tables WHERE schemaname IN ({OwnSchemas})");
+        if (tables.Exists(table => table is not RestoreMarkTable.Name))
         {
             throw new CannotStartException(
                 $"There are tables in the database {connection.Database} already. Stop the servers and make a new database.");
         }
     }
 
-    /// <summary>Reads a dump into the database, which has to be there and empty: all of it or nothing.</summary>
-    /// <returns>Which database that is.</returns>
-    public static async Task<string> Restore(SiloOptions options, string path, RestoredBackup restored)
+    /// <summary>Loads a dump and its restore mark in one transaction, and returns the database's name.</summary>
+    /// <remarks>
+    /// <c>pg_restore</c> can't load into a server that is older than itself, so its script goes through <c>psql</c>. The commit is only
+    /// sent after all else has succeeded, so PostgreSQL rolls back whichever process fails or is killed.
+    /// </remarks>
+    public static async Task<string> Restore(SiloOptions options, string path, RestoredBackup restored, Action beforeCommit)
     {
         await using var database = PostgresDatabase.Open(options);
-        var target = await FindPrimary(options);
+        await using var connection = await Connect(database);
+        var client = await PostgresClient.Create(options, connection);
+        var settings = await Query(connection, "SELECT name FROM pg_settings");
+        var searchPath = (await Query(connection, "SELECT quote_literal(current_setting('search_path'))"))[0];
+        var entries = await ListEntries(client, path, await Query(connection, "SELECT nspname::text FROM pg_namespace"));
 
-        // The mark first: there must be no moment in which the data is there without it.
-        await new RestoreMarkTable(database).Write(restored);
-        await Run(target, "pg_restore", output => output.CopyToAsync(Stream.Null), "--single-transaction", "--exit-on-error",
-            "--no-owner", "--no-privileges", $"--dbname={target.Database}", path);
-        return $"the database {target.Database}";
+        const string Loaded = "loaded";
+        string[] toScript = ["--file=-", "--use-list=/dev/stdin", "--no-owner", "--no-privileges", "--no-comments", path];
+        await client.Run("psql", ["--no-psqlrc", "--no-password", "--quiet", "--set=ON_ERROR_STOP=1", "--output=/dev/null"], async psql =>
+        {
+            await psql.StandardInput.WriteLineAsync("BEGIN;");
+            await client.Run("pg_restore", toScript, async restore =>
+            {
+                await restore.StandardInput.WriteLineAsync(entries);
+                restore.StandardInput.Close();
+                await CopyScript(restore.StandardOutput.BaseStream, psql.StandardInput.BaseStream, settings);
+            });
+            await psql.StandardInput.WriteLineAsync($"""
+                SELECT pg_catalog.set_config('search_path', {searchPath}, false);
+                {CheckSearchPath}
+                {RestoreMarkTable.BuildScript(restored)}
+                \echo {Loaded}
+                """);
+            if (await psql.StandardOutput.ReadLineAsync() is not Loaded)
+            {
+                throw new IOException("psql has not loaded the whole backup.");
+            }
+
+            beforeCommit();
+            await psql.StandardInput.WriteLineAsync("COMMIT;");
+        });
+        return connection.Database;
     }
 
-    // The server's own driver chooses among several hosts and fills in the defaults, so these programs need not know its syntax.
-    private static async Task<NpgsqlConnectionStringBuilder> FindPrimary(SiloOptions options)
+    /// <summary>Copies a script of <c>pg_restore</c> without those of its opening settings that the server doesn't know.</summary>
+    internal static async Task CopyScript(Stream script, Stream target, IReadOnlyList<string> knownSettings)
     {
-        await using var database = PostgresDatabase.Open(options);
-        await using var connection = database.CreateConnection();
+        // Latin-1 passes every byte through unchanged.
+        using var reader = new StreamReader(script, Encoding.Latin1, detectEncodingFromByteOrderMarks: false, 1 << 16, leaveOpen: true);
+        while (await reader.ReadLineAsync() is { } line)
+        {
+            var words = line.Split(' ');
+            if (words is ["SET", var name, "=", ..] && !knownSettings.Contains(name, StringComparer.OrdinalIgnoreCase))
+            {
+                continue;
+            }
+
+            await target.WriteAsync(Encoding.Latin1.GetBytes($"{line}\n"));
+            if (words[0] is "CREATE" or "COPY")
+            {
+                break; // From here on, such a line could be part of a function or of the data.
+            }
+        }
+
+        var buffer = new char[1 << 16];
+        while (await reader.ReadAsync(buffer) is > 0 and var length)
+        {
+            await target.WriteAsync(Encoding.Latin1.GetBytes(buffer, 0, length));
+        }
+    }
+
+    // Even an empty database has the schema "public", and an administrator may have created ours.
+    private static async Task<string> ListEntries(PostgresClient client, string path, List<string> existingSchemas)
+    {
+        var list = string.Empty;
+        await client.Run("pg_restore", ["--list", path], async restore => list = await restore.StandardOutput.ReadToEndAsync());
+        return string.Join('\n', list.Split('\n').Where(entry => !IsExistingSchema(entry)));
+
+        bool IsExistingSchema(string entry) =>
+            existingSchemas.Exists(name => entry.Contains($" SCHEMA - {name} ", StringComparison.Ordinal));
+    }
+
+    private static async Task<NpgsqlConnection> Connect(NpgsqlDataSource database)
+    {
         try
         {
-            await connection.OpenAsync();
+            return await database.OpenConnectionAsync();
         }
         catch (NpgsqlException failure)
         {
             throw new CannotStartException($"Connecting to PostgreSQL failed: {failure.GetBaseException().Message}", failure);
         }
-
-        await using var user = new NpgsqlCommand("SELECT session_user::text", connection);
-        return new(options.Postgres)
-        {
-            Host = connection.Host,
-            Port = connection.Port,
-            Database = connection.Database,
-            Username = connection.UserName ?? (string?)await user.ExecuteScalarAsync(),
-        };
     }
 
-    private static async Task Run(
-        NpgsqlConnectionStringBuilder database, string program, Func<Stream, Task> readOutput, params string[] arguments)
+    private static async Task<List<string>> Query(NpgsqlConnection connection, string statement)
     {
-        var start = new ProcessStartInfo(program, arguments)
+        await using var command = new NpgsqlCommand(statement, connection);
+        await using var rows = await command.ExecuteReaderAsync();
+        var values = new List<string>();
+        while (await rows.ReadAsync())
         {
-            RedirectStandardError = true,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-        };
-        foreach (var (name, value) in Settings(database))
-        {
-            start.Environment[name] = value;
+            values.Add(rows.GetString(0));
         }
 
-        // Where nobody names a certificate and the user has none, the server's driver checks against those that the system trusts; these programs
-        // would refuse.
-        var own = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".postgresql/root.crt");
-        if (start.Environment.TryGetValue("PGSSLMODE", out var mode) && mode is "verify-ca" or "verify-full" && !File.Exists(own) && SystemRoots.FirstOrDefault(File.Exists) is { } roots)
-        {
-            start.Environment.TryAdd("PGSSLROOTCERT", roots);
-        }
-
-        try
-        {
-            using var run = Process.Start(start)!;
-            run.StandardInput.Close(); // it could ask for a password
-            var saying = run.StandardError.ReadToEndAsync();
-            try
-            {
-                await readOutput(run.StandardOutput.BaseStream);
-            }
-            catch
-            {
-                run.Kill(entireProcessTree: true);
-                await run.WaitForExitAsync();
-                throw;
-            }
-
-            var said = await saying;
-            await run.WaitForExitAsync();
-            if (run.ExitCode is not 0)
-            {
-                throw new CannotStartException($"{program} exited with {run.ExitCode}: {said.Trim()}");
-            }
-        }
-        catch (Win32Exception missing)
-        {
-            throw new CannotStartException($"{program} can't be started: {missing.Message}. On Debian it is in postgresql-client.", missing);
-        }
-    }
-
-    // Debian, Red Hat, SUSE, Alpine. PostgreSQL's own name for them, "system", is known from version 16 on only.
-    private static readonly string[] SystemRoots =
-    [
-        "/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem",
-    ];
-
-    /// <summary>The connection string in the words of PostgreSQL's own programs. Not as arguments, which everybody on the machine can read.</summary>
-    internal static IEnumerable<(string Name, string Value)> Settings(NpgsqlConnectionStringBuilder said)
-    {
-        (string, string?)[] all =
-        [
-            ("PGHOST", said.Host),
-            ("PGPORT", $"{said.Port}"),
-            ("PGDATABASE", said.Database),
-            ("PGUSER", said.Username),
-            ("PGPASSWORD", said.Password),
-            ("PGOPTIONS", said.Options),
-            ("PGPASSFILE", said.Passfile),
-            ("PGSSLROOTCERT", said.RootCertificate),
-            ("PGSSLCERT", said.SslCertificate),
-            ("PGSSLKEY", said.SslKey),
-            ("PGSSLMODE", said.SslMode switch { SslMode.VerifyCA => "verify-ca", SslMode.VerifyFull => "verify-full", var mode => $"{mode}".ToLowerInvariant() }),
-        ];
-        return all.Where(one => !string.IsNullOrEmpty(one.Item2)).Select(one => (one.Item1, one.Item2!));
+        return values;
     }
 }

@@ -16,12 +16,9 @@ public static class PostgresMove
     // Each database has its own schema versions and queries.
     private static readonly string[] NotCopied = ["__EFMigrationsHistory", "__EFMigrationsLock", "OrleansQuery"];
 
-    /// <summary>Copies all data.</summary>
-    /// <param name="options">The settings, with both the data directory and the connection string.</param>
-    /// <param name="migrateAccounts">Brings the tables of the accounts up to date in both databases.</param>
-    /// <param name="progress">Gets a line for each table.</param>
-    /// <exception cref="CannotStartException">There is nothing to copy, a server runs, or the target is in use.</exception>
-    public static async Task Run(SiloOptions options, Func<NpgsqlDataSource, Task> migrateAccounts, TextWriter progress)
+    /// <summary>Checks what can be checked while the server is still running, and changes nothing.</summary>
+    /// <exception cref="CannotStartException">There is nothing to copy, or the target is in use.</exception>
+    public static async Task Check(SiloOptions options)
     {
         if (!options.OnPostgres)
         {
@@ -33,6 +30,22 @@ public static class PostgresMove
             throw new CannotStartException($"{options.PathOf(missing)} is missing, so there is no SQLite data to move.");
         }
 
+        await using var database = PostgresDatabase.Open(options);
+        await using var target = await database.OpenConnectionAsync();
+        if (await MoveMark.HasTables(target))
+        {
+            await CheckUnused(target);
+        }
+    }
+
+    /// <summary>Copies all data.</summary>
+    /// <param name="options">The settings, with both the data directory and the connection string.</param>
+    /// <param name="migrateAccounts">Brings the tables of the accounts up to date in both databases.</param>
+    /// <param name="progress">Gets a line for each table.</param>
+    /// <exception cref="CannotStartException">There is nothing to copy, a server runs, or the target is in use.</exception>
+    public static async Task Run(SiloOptions options, Func<NpgsqlDataSource, Task> migrateAccounts, TextWriter progress)
+    {
+        await Check(options);
         using var only = new DataDirectoryLock(options);
         var level = await new SqliteLevelMark(options.PathOf("grains.db")).Read();
         NewerData.Refuse(level);
@@ -45,14 +58,10 @@ public static class PostgresMove
             await MigrateHistory(options, database);
             await migrateAccounts(database);
             await using var target = await database.OpenConnectionAsync();
-            if (!await MoveMark.MayOverwrite(target))
-            {
-                throw new CannotStartException($"The database {target.Database} has the data of a server already. Name a new, empty one.");
-            }
-
+            await CheckUnused(target);
             if (await new RestoreMarkFile(options).Read() is { } restored)
             {
-                await new RestoreMarkTable(database).Write(restored);
+                await Execute(target, RestoreMarkTable.BuildScript(restored));
             }
 
             await progress.WriteLineAsync("Copying ...");
@@ -65,6 +74,14 @@ public static class PostgresMove
             await Execute(target, $"UPDATE data_level SET level = {level}; DELETE FROM installation_keys");
             await MoveMark.Create(target);
             await transaction.CommitAsync();
+        }
+    }
+
+    private static async Task CheckUnused(NpgsqlConnection target)
+    {
+        if (!await MoveMark.MayOverwrite(target))
+        {
+            throw new CannotStartException($"The database {target.Database} has the data of a server already. Name a new, empty one.");
         }
     }
 

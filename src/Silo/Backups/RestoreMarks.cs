@@ -8,12 +8,13 @@ namespace NannyOrleans.Silo.Backups;
 /// <summary>The mark of a restore on SQLite: a file beside the databases.</summary>
 internal sealed class RestoreMarkFile(SiloOptions options) : IRestoreMark
 {
+    public const string Name = "restored.json";
+
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
 
-    private readonly string path = options.PathOf("restored.json");
+    private readonly string path = options.PathOf(Name);
 
-    /// <summary>Puts it on disk.</summary>
-    public void Write(RestoredBackup backup) => BackupFiles.Write(path, JsonSerializer.SerializeToUtf8Bytes(backup, Json));
+    public static byte[] Serialize(RestoredBackup backup) => JsonSerializer.SerializeToUtf8Bytes(backup, Json);
 
     /// <inheritdoc/>
     public async Task<RestoredBackup?> Read()
@@ -49,18 +50,12 @@ internal sealed class RestoreMarkTable(NpgsqlDataSource database) : IRestoreMark
     /// <summary>The table. No backup has it.</summary>
     public const string Name = "restored_backup";
 
-    /// <summary>Makes it, in the place of one that a failed restore has left.</summary>
-    public async Task Write(RestoredBackup backup)
-    {
-        await using var batch = database.CreateBatch(); // one transaction
-        batch.BatchCommands.Add(new($"DROP TABLE IF EXISTS {Name}"));
-        batch.BatchCommands.Add(new($"CREATE TABLE {Name} (made_at timestamptz NOT NULL, restored_at timestamptz NOT NULL)"));
-        batch.BatchCommands.Add(new($"INSERT INTO {Name} VALUES ($1, $2)")
-        {
-            Parameters = { new() { Value = backup.MadeAt.ToUniversalTime() }, new() { Value = backup.RestoredAt.ToUniversalTime() } },
-        });
-        await batch.ExecuteNonQueryAsync();
-    }
+    /// <summary>Builds the statements that create it, replacing one that an earlier attempt has left.</summary>
+    public static string BuildScript(RestoredBackup backup) => $"""
+        DROP TABLE IF EXISTS {Name};
+        CREATE TABLE {Name} (made_at timestamptz NOT NULL, restored_at timestamptz NOT NULL);
+        INSERT INTO {Name} VALUES ('{backup.MadeAt:O}', '{backup.RestoredAt:O}');
+        """;
 
     /// <inheritdoc/>
     public async Task<RestoredBackup?> Read()

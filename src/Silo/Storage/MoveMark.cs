@@ -9,6 +9,9 @@ internal static class MoveMark
 
     public static Task<bool> Exists(NpgsqlConnection connection) => Ask(connection, $"SELECT to_regclass('{Table}') IS NOT NULL");
 
+    public static Task<bool> HasTables(NpgsqlConnection connection) =>
+        Ask(connection, """SELECT (to_regclass('orleansstorage'), to_regclass('audit_log'), to_regclass('"AspNetUsers"')) IS NOT NULL""");
+
     public static Task<bool> HasData(NpgsqlConnection connection) =>
         Ask(connection, "SELECT EXISTS (SELECT FROM OrleansStorage) OR EXISTS (SELECT FROM audit_log)");
 

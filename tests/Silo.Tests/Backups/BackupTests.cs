@@ -64,6 +64,7 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         await using (var onSqlite = Start(data, "", Password))
         {
             await SignIn(await Url(onSqlite));
+            await Run(0, data, connection, "move-to-postgres", "--check");
             Assert.Contains("another server uses it", await Run(1, data, connection, "move-to-postgres"), StringComparison.Ordinal);
         }
 
@@ -72,7 +73,11 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         Assert.Matches("audit_log: [1-9][0-9]* rows", await Run(0, data, connection, "move-to-postgres"));
         await using (var moved = Start(data, connection, password: null))
         {
-            await SignIn(await Url(moved));
+            using var client = new HttpClient { BaseAddress = await Url(moved) };
+            client.DefaultRequestHeaders.Authorization = new("Bearer", await SignIn(client.BaseAddress));
+            var server = await Waiting.Until(
+                () => client.GetStringAsync("/api/server"), text => text.Contains("online", StringComparison.Ordinal), "its first report");
+            Assert.Single(JsonNode.Parse(server)!["members"]!.AsArray());
         }
 
         Assert.Contains("The audit log is whole", await Run(0, data, connection, "audit", "verify"), StringComparison.Ordinal);
@@ -93,6 +98,21 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         var aside = Path.GetFileName(Assert.Single(Directory.GetDirectories(data.Path)));
         Assert.Equal("here", data.Ask<string>("grains.db", "SELECT what FROM seen"));
         Assert.Equal("later", data.Ask<string>($"{aside}/grains.db", "SELECT what FROM seen"));
+    }
+
+    [Fact]
+    public async Task Neither_a_check_nor_a_restore_that_fails_halfway_changes_the_data()
+    {
+        Save();
+        data.Tell("grains.db", "UPDATE seen SET what = 'later'");
+        Directory.CreateDirectory(data.PathOf(RestoreMarkFile.Name)); // in the way of a restored file
+        var before = Directory.GetFileSystemEntries(data.Path).Append(data.PathOf("silo.lock")).ToHashSet();
+
+        await Run(1, data, "", "restore", Saved, "--replace");
+        Assert.Equal(before, Directory.GetFileSystemEntries(data.Path).ToHashSet());
+        await Run(0, data, "", "restore", Saved, "--replace", "--check");
+
+        Assert.Equal("later", data.Ask<string>("grains.db", "SELECT what FROM seen"));
     }
 
     [Fact]
@@ -290,7 +310,7 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
 
     private static async Task<Uri> Url(RunningProgram server) => new((await server.Line("Now listening on: ")).Split("Now listening on: ")[1]);
 
-    private static async Task SignIn(Uri server)
+    private static async Task<string> SignIn(Uri server)
     {
         using var client = new HttpClient { BaseAddress = server };
         using var form = new FormUrlEncodedContent(new Dictionary<string, string>
@@ -303,5 +323,6 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
         });
         using var answer = await client.PostAsync("/connect/token", form);
         Assert.True(answer.StatusCode is HttpStatusCode.OK, await answer.Content.ReadAsStringAsync());
+        return $"{JsonNode.Parse(await answer.Content.ReadAsStringAsync())!["access_token"]}";
     }
 }
