@@ -32,6 +32,8 @@ save_settings() {
     names=$(cut -d = -f 1 "$work/added" | paste -sd '|')
     { grep -aviE "^ *($names) *=" "$1" || true; cat "$work/added"; } >"$settings.new"
     sync "$settings.new"
+    cp -p "$settings" "$work/previous"
+    has_new_settings=yes
     mv "$settings.new" "$settings"
 }
 
@@ -57,17 +59,46 @@ read_address() {
 # The server waits for its database for ever, and so would systemctl.
 start_server() {
     echo "Starting the server ..."
-    if ! timeout 180 systemctl start nanny-api; then
-        journalctl --unit nanny-api --lines 10 --output cat --no-pager >&2 || true
-        fail "The server has not started; see above. It keeps trying."
+    if ! timeout --foreground 180 systemctl start nanny-api; then
+        journalctl --unit nanny-api --lines 30 --output cat --no-pager >&2 || true
+        fail "The server has not started; see above."
     fi
+    was_running='' has_new_settings='' has_new_data=''
     if systemctl --quiet is-enabled nanny-backup.timer; then systemctl start nanny-backup.timer; fi
 }
 
-# Whatever ends this script, the server runs again if it ran before.
 stop_server() {
-    if systemctl --quiet is-active nanny-api; then trap 'rm -rf "$work"; systemctl start --no-block nanny-api' EXIT; fi
+    case $(systemctl show --property ActiveState --value nanny-api) in inactive | failed) ;; *) was_running=yes ;; esac
     systemctl stop nanny-api
+}
+
+# check_input [OPTION...] COMMAND...: ends this script if the command would refuse its input.
+check_input() {
+    # After a failed upgrade the program is the previous release's, which may answer --check with its usage and 2.
+    run "$@" --check </dev/null >"$work/checked" 2>&1 || [ $? -eq 2 ] || { cat "$work/checked" >&2; exit 1; }
+}
+
+find_data_files() { find "$data" -maxdepth 1 -type f ! -name appsettings.json "$@"; }
+
+# Unless the server has started with the change, its data and settings are put back, and it runs again if it ran before.
+clean_up() {
+    set +e
+    trap '' INT TERM HUP PIPE
+    systemctl stop "$worker" 2>/dev/null # it outlives an interrupted systemd-run
+    [ -z "$has_new_settings$has_new_data" ] || systemctl stop nanny-api
+    if [ -n "$has_new_data" ]; then
+        find_data_files -delete
+        find "$aside" -type f ! -name "${settings##*/}" -exec mv -t "$data" {} + && rm -r "$aside"
+    fi
+    if [ -n "$has_new_settings" ]; then
+        cp -p "$work/previous" "$settings.new" && sync "$settings.new" && mv "$settings.new" "$settings" &&
+            echo "The server's previous data and settings are back in place." >&2
+    fi
+    if [ -n "$was_running" ]; then
+        systemctl reset-failed nanny-api 2>/dev/null
+        systemctl start --no-block nanny-api && echo "The server is starting again." >&2
+    fi
+    rm -rf "$work"
 }
 
 remind_of_client() {
@@ -75,10 +106,20 @@ remind_of_client() {
 }
 
 restore() {
-    case " $* " in *' --replace '*) replaces=yes && stop_server ;; *) replaces='' ;; esac
+    case " $* " in *' --check '*) replaces='' ;; *' --replace '*) replaces=yes ;; *) replaces='' ;; esac
+    if [ -n "$replaces" ] && { [ $# -ne 2 ] || [ -z "$1" ] || [ -z "$2" ]; }; then usage 2; fi
     # A backup that root has copied back belongs to root.
-    run --property AmbientCapabilities=CAP_DAC_READ_SEARCH "$program" restore "$@"
-    [ -z "$replaces" ] || start_server
+    set -- --property AmbientCapabilities=CAP_DAC_READ_SEARCH "$program" restore "$@"
+    # With PostgreSQL, a running server still uses its previous database. Restarting it after a failure would put it on the empty one.
+    if [ -n "$replaces" ] && [ -z "$(value_of NANNY_Silo__Postgres)" ]; then
+        check_input "$@"
+        stop_server
+    fi
+    run --unit "$worker" "$@"
+    if [ -n "$replaces" ]; then
+        stop_server
+        start_server
+    fi
 }
 
 move_to_postgres() {
@@ -92,8 +133,9 @@ move_to_postgres() {
     fi
     assignment NANNY_Silo__Postgres "$connection" >"$work/added"
     if [ $# -gt 0 ] || [ -z "$(value_of NANNY_Silo__Address)" ]; then assignment NANNY_Silo__Address "$address" >>"$work/added"; fi
+    check_input --property "EnvironmentFile=$work/added" "$program" move-to-postgres
     stop_server
-    run --property "EnvironmentFile=$work/added" "$program" move-to-postgres </dev/null
+    run --unit "$worker" --property "EnvironmentFile=$work/added" "$program" move-to-postgres </dev/null
     save_settings "$settings"
     [ "$(value_of NANNY_Silo__Postgres)" = "$connection" ] ||
         fail "Another file in /etc/nannyorleans overrides NANNY_Silo__Postgres. Remove that line, and run this again."
@@ -118,18 +160,22 @@ print_join_data() {
 join_servers() {
     read_address "$@"
     [ ! -t 0 ] || fail "Run: ssh root@OTHER-SERVER nanny-api join-data | nanny-api join" 2
-    tar -C "$work" -x --no-same-owner --no-same-permissions 2>/dev/null || true
+    wrong_input="The input is not what nanny-api join-data prints. Nothing was changed."
+    tar -C "$work" -x --no-same-owner --no-same-permissions 2>/dev/null || fail "$wrong_input"
     for file in $keys settings added; do
-        [ -f "$work/$file" ] || fail "The input is not what nanny-api join-data prints. Nothing was changed."
+        [ -f "$work/$file" ] || fail "$wrong_input"
     done
     data=$(value_of NANNY_Silo__DataDirectory)
     ! grep -aqiE '^ *NANNY_Silo__DataDirectory' "$work/settings" || assignment NANNY_Silo__DataDirectory "$data" >>"$work/added"
     assignment NANNY_Silo__Address "$address" >>"$work/added"
+    [ -e "$settings" ] || : >"$settings"
     stop_server
     aside=$(mktemp -d "$data/replaced-XXXXXX")
-    find "$data" -maxdepth 1 -type f ! -name appsettings.json -exec mv -t "$aside" {} +
-    [ ! -e "$settings" ] || cp "$settings" "$aside/"
+    cp "$settings" "$aside/"
     chown -R nannyorleans: "$aside"
+    find_data_files -exec ln -t "$aside" {} + # links, so that one of the two directories is complete at any time
+    has_new_data=yes
+    find_data_files -delete
     find "$work" -maxdepth 1 -type f \( -name '*.pem' -o -name '*.key' -o -name plain-port-closed \) \
         -exec install -m 600 -o nannyorleans -g nannyorleans -t "$data" {} +
     save_settings "$work/settings"
@@ -147,8 +193,9 @@ case $command in
 esac
 [ "$(id -u)" = 0 ] || fail "Run this as root."
 work=$(mktemp -d /run/nanny-api.XXXXXX)
-trap 'rm -rf "$work"' EXIT
-trap 'exit 1' INT TERM HUP
+worker=nanny-api-command-$$.service was_running='' has_new_settings='' has_new_data=''
+trap clean_up EXIT
+trap 'exit 1' INT TERM HUP PIPE
 case $command in
     restore) restore "$@" ;;
     move-to-postgres) move_to_postgres "$@" ;;
