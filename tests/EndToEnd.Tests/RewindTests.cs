@@ -42,6 +42,7 @@ public sealed class RewindTests
         await Shows($"/api/patches/{install}", "gone back in time");
         await Shows("/api/alerts", "server-restored");
         await Shows("/api/pause", "gone back in time");
+        await Shows("/api/pause", install);
         Assert.Equal(LabCluster.Old, await lab.Versions(100));
 
         await Hold();

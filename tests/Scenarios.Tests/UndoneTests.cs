@@ -145,13 +145,14 @@ public sealed class UndoneTests : IAsyncLifetime
 
         Assert.Equal("paused", (await fleet.Grains.RunsOf(nightly).RunNow(InProcessFleet.Administrator)).Refusal?.Code);
         Assert.Contains("restored from its backup of 2027-02-02 12:00", (await fleet.OpenAlerts("server-restored"))[0].Text);
+        await WaitsFor(queued, "the schedules to be resumed");
+        await fleet.Grains.Book().Pause(null);
         await WaitsFor(queued, "agent of pve2, since the server was restored");
         former.IsSilent = false;
         await former.Connect();
         await fleet.End(queued);
         AssertOnlyGoodWasInstalled();
 
-        await fleet.Grains.Book().Pause(null);
         await Holds.Remove(Assert.Single(await Holds.All()).Id);
         await fleet.Restart();
         Assert.Null((await fleet.Grains.Book().Get()).PausedBy);
@@ -186,6 +187,7 @@ public sealed class UndoneTests : IAsyncLifetime
         atWork.SetResult(true);
 
         Assert.Contains("b paused", (await fleet.Run(nightly, running.Window.Start)).Ends());
+        await fleet.Grains.Book().Pause(null);
         Assert.Equal(OperationStatus.Succeeded, (await fleet.End(await fleet.Install("b"))).Status);
     }
 

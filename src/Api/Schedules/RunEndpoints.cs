@@ -227,12 +227,14 @@ internal static class RunEndpoints
         return TypedResults.Ok(new LastReportView(newest));
     }
 
-    internal static async Task<Ok<PauseView>> GetPause(IGrainFactory grains)
+    internal static async Task<Ok<PauseView>> GetPause(Requester who, IGrainFactory grains, PersonAccess people, TimeProvider clock)
     {
         var pause = new PauseView((await grains.Book().Get()).PausedBy);
-        if (pause.PausedBy is not null && (await grains.LastRestore().Get()).Notice() is { } notice)
+        var restore = pause.PausedBy is null ? null : await grains.LastRestore().Get();
+        if (restore?.Notice() is { } notice)
         {
-            pause = pause with { Notice = $"{notice}." };
+            var waiting = restore.HoldsWork() ? await HeldWork.Describe(who, grains, people, clock) : null;
+            pause = pause with { Notice = $"{notice}. {waiting}".TrimEnd() };
         }
 
         return TypedResults.Ok(pause);

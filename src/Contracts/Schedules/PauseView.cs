@@ -6,7 +6,7 @@ namespace NannyOrleans.Contracts.Schedules;
 /// <param name="PausedBy">The person who has paused them; null while they run.</param>
 public sealed record PauseView(string? PausedBy)
 {
-    /// <summary>Says that they are paused since the server was restored from a backup; missing otherwise.</summary>
+    /// <summary>Says that the server's data was restored or rolled back, and lists the waiting work; missing otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Notice { get; init; }
 }

@@ -299,7 +299,9 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         {
             Begins = "when a feed is older than a week, or is missing. While downloads are on, they have 30 minutes first.",
         },
-        ["server-restored"] = new("This server was restored", "Check the held packages and settings. Then run: nannyctl schedule resume.")
+        ["server-restored"] = new(
+            "This server was restored",
+            "Check your holds, your settings and the waiting work that nannyctl status lists. Then run: nannyctl schedule resume.")
         {
             Begins = "when the server starts from a restored backup, or finds that its data has gone back in time.",
             Ends = "when you resume the schedules.",

@@ -85,7 +85,7 @@ public static class ServerAlerts
         }
 
         var key = $"server-restored/{restore.Backup!.RestoredAt.ToUnixTimeSeconds()}";
-        return new("server-restored", restore.Backup.IsRewind ? AlertLevel.Error : AlertLevel.Warning, key, text, "/schedules");
+        return new("server-restored", restore.HoldsWork() ? AlertLevel.Error : AlertLevel.Warning, key, text, "/schedules");
     }
 
     /// <summary>The servers of this installation that have stopped reporting.</summary>

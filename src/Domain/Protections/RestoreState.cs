@@ -5,12 +5,13 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Domain.Protections;
 
 /// <summary>The backup that this server's data was restored from.</summary>
-/// <param name="MadeAt">When the backup was made.</param>
+/// <param name="MadeAt">When the backup was made. If the server noticed the loss by itself, both times are that moment.</param>
 /// <param name="RestoredAt">When it was restored. It tells one restore from another.</param>
 public sealed record RestoredBackup(DateTimeOffset MadeAt, DateTimeOffset RestoredAt)
 {
     /// <summary>
-    /// True when nobody ran <c>restore</c>, and the server itself found that its data had gone back. Both times are then that moment.
+    /// True for every loss of data that <see cref="RestoreState.Begin"/> records. Earlier releases let work continue after their
+    /// <c>restore</c> and stored false. That stays so, or an upgrade would end rolling updates and drains that began long afterwards.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRewind { get; init; }
@@ -59,8 +60,11 @@ public sealed record RestoreState
     public bool HasWitness { get; init; }
 
     /// <summary>Takes a restore. What the backup knew of an earlier one does not count.</summary>
-    public RestoreState Begin(RestoredBackup backup, DateTimeOffset now) =>
-        Backup == backup ? this : new() { Backup = backup, StartedAt = now, HasWitness = HasWitness };
+    public RestoreState Begin(RestoredBackup backup, DateTimeOffset now)
+    {
+        var rewind = backup with { IsRewind = true };
+        return Backup == rewind ? this : new() { Backup = rewind, StartedAt = now, HasWitness = HasWitness };
+    }
 
     /// <summary>Numbers the restores, so that a mark from before a known one is not taken for news; 0 before the first.</summary>
     public long Generation() => Backup?.RestoredAt.ToUnixTimeMilliseconds() ?? 0;
@@ -75,7 +79,7 @@ public sealed record RestoreState
 
         // The clock may have gone back with the data.
         var at = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(now.ToUnixTimeMilliseconds(), generationOfMark + 1));
-        return Begin(new(at, at) { IsRewind = true }, now);
+        return Begin(new(at, at), now);
     }
 
     /// <summary>True while nothing may be changed on any machine, because holds, freezes or cancellations may be missing.</summary>
@@ -101,13 +105,10 @@ public sealed record RestoreState
             return null;
         }
 
-        if (Backup.IsRewind)
-        {
-            return $"This server's data has gone back in time (noticed at {StartedAt:u}), as after a snapshot rollback or a database "
-                + "failover. Schedules are paused, and no task may change a machine";
-        }
-
-        return $"This server was restored from its backup of {Backup.MadeAt:u}, so all schedules are paused";
+        var cause = Backup.MadeAt == Backup.RestoredAt
+            ? $"This server's data has gone back in time (noticed at {StartedAt:u}), as after a snapshot rollback or a database failover"
+            : $"This server was restored from its backup of {Backup.MadeAt:u}";
+        return HoldsWork() ? $"{cause}. Schedules are paused, and no task may change a machine" : $"{cause}, so all schedules are paused";
     }
 
     /// <summary>

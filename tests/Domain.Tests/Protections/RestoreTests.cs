@@ -31,7 +31,15 @@ public sealed class RestoreTests
 
         Assert.Equal((true, true, false), (rewound.HoldsWork(), rewound.NeedsPause(), resumed.HoldsWork()));
         Assert.Same(resumed, resumed.Rewind(generationOfMark: 0, Some.Noon.AddDays(1)));
-        Assert.False(Restored.HoldsWork());
+    }
+
+    [Fact]
+    public void A_restore_holds_work_until_the_resume_but_an_upgrade_starts_no_hold_for_an_earlier_one()
+    {
+        var ofEarlierRelease = new RestoreState { Backup = new(Some.Noon.AddDays(-1), Some.Noon), HasPaused = true };
+
+        Assert.Equal((true, false, false), (Restored.HoldsWork(), Restored.Resumed().HoldsWork(), ofEarlierRelease.HoldsWork()));
+        Assert.Same(Restored, Restored.Begin(ofEarlierRelease.Backup, Some.Noon.AddHours(1)));
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace NannyOrleans.EndToEnd.Tests.Protections;
 
 /// <summary>The real server is restored from a backup that is older than two rollbacks of the real agent.</summary>
@@ -14,6 +16,9 @@ public sealed class RestoredServerTests
         var broken = await lab.Guest();
         var byHand = await lab.Guest(breaks: null);
         await lab.Server.Until(() => lab.Server.Get($"/api/agents/{byHand}"), row => $"{row["status"]}" is "running", "the guests to run");
+        var later = new JsonObject { ["agent_ids"] = new JsonArray($"lxc-{byHand}"), ["mode"] = "apply", ["start_at"] = "2d" };
+        var (_, answer) = await lab.Server.Send(HttpMethod.Post, "/api/patches", later);
+        var planned = (string?)answer?["id"] ?? throw new InvalidOperationException($"{answer}");
         await Verb("backup");
         await lab.Ends(lab.Start(broken), "rolled-back");
         await lab.Ends(lab.Start(byHand), null);
@@ -26,11 +31,12 @@ public sealed class RestoredServerTests
             Assert.Contains("All schedules are paused.", await Verb("restore"));
         });
 
-        foreach (var vmid in new[] { broken, byHand })
-        {
-            Assert.Equal(4, (await lab.Ends(lab.Start(vmid), null))["packages_held"]!.AsArray().Count);
-            Assert.Equal(LabCluster.Old, await lab.Lab.Versions(vmid));
-        }
+        var queued = await lab.Server.StartPatch($"lxc-{byHand}", "apply");
+        await lab.Server.Until(() => lab.Server.Get($"/api/patches/{queued}"), task => $"{task}".Contains("to be resumed"), "it to wait");
+        var status = await lab.Ctl("status");
+        Assert.All([planned, queued], id => Assert.Contains(id, status));
+        await lab.Ctl("task", planned, "--cancel");
+        Assert.DoesNotContain(planned, await lab.Ctl("status"));
 
         const string Notice = "restored from its backup";
         Assert.Contains(Notice, await lab.Ctl("status"));
@@ -40,6 +46,13 @@ public sealed class RestoredServerTests
         await lab.Server.Until(() => lab.Server.Get("/api/alerts"), alerts => $"{alerts}".Contains("server-restored"), "the alert");
         await lab.Ctl("schedule", "resume");
         Assert.DoesNotContain(Notice, await lab.Ctl("status"));
+
+        await lab.Server.Operation(queued, "succeeded");
+        foreach (var vmid in new[] { broken, byHand })
+        {
+            Assert.Equal(4, (await lab.Ends(lab.Start(vmid), null))["packages_held"]!.AsArray().Count);
+            Assert.Equal(LabCluster.Old, await lab.Lab.Versions(vmid));
+        }
 
         async Task<string> Verb(string verb)
         {
