@@ -203,7 +203,7 @@ install_test_packages() {
     if has Demo; then packages+=(curl jq); fi
     if has Deploy; then packages+=(dpkg-dev gpg gpg-agent gpgv openssl python3); fi # they make, check and serve a release
     if has Domain; then packages+=(distro-info-data systemd); fi # they judge the table of releases, and calendar events
-    if has Silo; then packages+=(xz-utils); fi # packs files of advisories
+    if has Silo; then packages+=(xz-utils mmdebstrap); fi # they pack advisories, and fetch the newest PostgreSQL client
     if needs_receivers; then packages+=(mmdebstrap); fi
     if needs_thin_pool; then packages+=(qemu-system-x86 qemu-utils ovmf); fi
     if has Api Chaos Dashboard Deploy EndToEnd Lab Silo; then
