@@ -52,8 +52,11 @@ public sealed class ProjectTests
     [Fact] // The lab stands for somebody else's software: the product must not be able to tell.
     public void Nothing_but_its_own_tests_knows_the_lab()
     {
+        // All but the first only start it as a program.
+        string[] allowed =
+            ["Lab.Tests", "EndToEnd.Tests", "Agent.Tests", "Scripts.Tests", "Chaos.Tests", "Dashboard.Tests", "Api.Tests", "Silo.Tests"];
         var knowing = ProjectFile.In("src").Concat(ProjectFile.In("bench"))
-            .Concat(ProjectFile.In("tests").Where(p => p.Name is not ("Lab.Tests" or "EndToEnd.Tests" or "Agent.Tests" or "Scripts.Tests" or "Chaos.Tests" or "Dashboard.Tests" or "Api.Tests"))) // all but the first start it as a program
+            .Concat(ProjectFile.In("tests").Where(p => !allowed.Contains(p.Name)))
             .Where(p => p.Projects.Contains("Lab"));
         Assert.Empty(knowing.Select(p => p.Name));
     }
