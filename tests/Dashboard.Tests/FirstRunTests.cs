@@ -91,8 +91,8 @@ public sealed class FirstRunTests
         // A later offer is one row below the headline, and accepting it leaves the declined one off.
         (await admin.PostLikeCurl("/api/schedules", """{"name":"more","action":"campaign","when":"third Friday 03:00"}""")).Is(201);
         await tab.Visit("/");
-        var row = page.GetByRole(AriaRole.Region, new() { Name = "New options" });
-        await Expect(row).ToContainTextAsync("1 new option: Remove old kernels");
+        var row = page.GetByRole(AriaRole.Region, new() { Name = "Open offers" });
+        await Expect(row).ToContainTextAsync("1 offer: Remove old kernels");
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "State of the fleet" })).ToBeVisibleAsync();
         await row.GetByRole(AriaRole.Button, new() { Name = "Review" }).ClickAsync();
         await Expect(row.GetByLabel("Update 1 VM")).Not.ToBeCheckedAsync();

@@ -240,7 +240,7 @@ internal sealed class Planning
         if (leftAlone.Count > 0)
         {
             var message = $"These settings are newer than the file and are kept: {Wording.FirstOf(leftAlone, MostLeftAlone)}. "
-                + $"To manage them in the file, export it again, or write 'version: {Version}' at its top.";
+                + "To manage them in the file, export it again.";
             warnings.Add(new(string.Empty, message));
         }
     }

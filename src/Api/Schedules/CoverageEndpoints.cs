@@ -63,7 +63,7 @@ internal static class CoverageEndpoints
 
         if (body.Value.Found is { } seen && seen != (coverage.Found ?? string.Empty))
         {
-            return new Refusal("changed-meanwhile", $"The checks have now found {coverage.Found}. Read the question again.").ToResult()!;
+            return new Refusal("changed-meanwhile", "The offers have changed in the meantime. Read them again.").ToResult()!;
         }
 
         // An older silo would drop the answer when it saves a schedule.
@@ -72,10 +72,16 @@ internal static class CoverageEndpoints
             return tooEarly;
         }
 
+        // First, so that neither a retry after a crash nor a duplicate can take the declined offers for all that is left to accept.
+        var declined = answers.Keys.Except(accepted).ToList();
+        if (body.Value.Offers is not null || (coverage.IsOpen && coverage.Offers.Any(offer => offer.IsDeclined)))
+        {
+            declined.Add(OfferNames.AllAtOnce);
+        }
+
+        await grains.Book().Answer([.. declined], isYes: false);
         if (accepted.Length > 0)
         {
-            // First, so that a retry after a crash can't take the declined offers for all that is left to accept.
-            await grains.Book().PutAll([], answers.Where(answer => !answer.Value).ToDictionary());
             var settings = new Dictionary<string, GuestSettings>();
             var schedules = new List<Schedule>();
             var problem = await JudgeSettings(coverage.SettingsOfYes(accepted), groups, grains, settings, errors);
@@ -107,15 +113,7 @@ internal static class CoverageEndpoints
         }
 
         // Last: after a crash, what was not stored is still asked about.
-        if (body.Value.Update is false)
-        {
-            await grains.Book().Answer([.. answers.Keys], isYes: false);
-        }
-        else
-        {
-            await grains.Book().PutAll([], answers);
-        }
-
+        await grains.Book().Answer(accepted, isYes: true);
         note.Detail = Describe(coverage, answers);
         return TypedResults.Ok(await View(fleet, await grains.Book().Get(), grains));
     }
@@ -256,6 +254,12 @@ internal static class CoverageEndpoints
         return null;
     }
 
+    private static Offer NameSchedules(Offer offer, Coverage coverage)
+    {
+        var names = coverage.SchedulesOfYes([offer.Name]).Select(change => $"The schedule {change.Schedule.Name} will include them.");
+        return offer with { Allows = [.. offer.Allows, .. names] };
+    }
+
     private static async Task<CoverageView> View(IReadOnlyList<FleetMember> fleet, ScheduleBook book, IGrainFactory grains)
     {
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
@@ -265,7 +269,7 @@ internal static class CoverageEndpoints
         string[] allows = [.. coverage.UnnamedOffers.SelectMany(offer => offer.Allows)];
         return new(coverage.Found, coverage.IsOpen, allows, schedules, coverage.AgentsWithoutCommands())
         {
-            Offers = coverage.Offers,
+            Offers = [.. coverage.Offers.Select(offer => NameSchedules(offer, coverage))],
             HasAgreed = OfferNames.OfFindings.Any(name => book.Answers?.GetValueOrDefault(name) is true),
             Watching = [.. watching.Select(member => member.Name).Order(StringComparer.Ordinal)],
             WaysBack = WaysBack.Of(fleet, ProtectionScopes.TurnedOn(groups.Protections), askedFor: _ => null),

@@ -36,11 +36,11 @@ internal static class PresetEndpoints
         if (request.When is null && book.Find(Setup.Guests) is { } guests && who.Sees(guests)
             && FindWeeklyStart(guests.When, Zones.FindStored(guests.TimeZone), clock.GetUtcNow()) is not null)
         {
-            request = request with { When = Recurrence.Portable(guests.When), TimeZone = guests.TimeZone };
+            request = request with { When = Recurrence.Portable(guests.When), TimeZone = request.TimeZone ?? guests.TimeZone };
         }
 
         var errors = new Dictionary<string, string[]>();
-        var setup = ReadSetup(request, errors, clock);
+        var setup = ReadSetup(request, Setup.Recommended.ExcludeDeclined(book), errors, clock);
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);
@@ -69,12 +69,19 @@ internal static class PresetEndpoints
         var problem = plan.Problem;
         if (request.DryRun is not true)
         {
-            problem ??= await plan.Save(http, declined: setup.NightlySecurity ? [] : [OfferNames.Nightly]);
+            problem ??= await plan.Save(http);
         }
 
         if (problem is not null)
         {
             return problem;
+        }
+
+        // Otherwise the box that the administrator has just cleared would come back as an offer.
+        var hasDeclinedNightly = request.NightlySecurity is false && request.DryRun is not true && changes.Count > 0;
+        if (hasDeclinedNightly && who.Rights.Everywhere.HasFlag(Powers.Administer))
+        {
+            await grains.Book().Answer([OfferNames.Nightly, OfferNames.AllAtOnce], isYes: false);
         }
 
         if (changes.Count > 0)
@@ -84,7 +91,8 @@ internal static class PresetEndpoints
 
         if (plan.TurnsProtectionOn)
         {
-            changes.Add("Each guest gets a snapshot before its update, or else a backup, and bad updates are repaired where that is safe.");
+            var reverts = setup.Revert ? " A bad update is reverted where that is safe." : null;
+            changes.Add($"Each guest gets a snapshot before its update, or else a backup.{reverts}");
         }
 
         kept.Add(plan.WarnIfUnprotected());
@@ -105,6 +113,7 @@ internal static class PresetEndpoints
         {
             TimeZone = body.Value.TimeZone,
             Protect = body.Value.Protect is true,
+            Revert = true,
             NightlySecurity = body.Value.NightlySecurity is true,
             RemoveOldKernels = body.Value.RemoveOldKernels is true,
             RebootGuests = body.Value.RestartGuests is true,
@@ -128,7 +137,7 @@ internal static class PresetEndpoints
             return Problems.Invalid(plan.Errors);
         }
 
-        if ((plan.Problem ?? await plan.Save(http, declined: [])) is { } problem)
+        if ((plan.Problem ?? await plan.Save(http)) is { } problem)
         {
             return problem;
         }
@@ -137,14 +146,14 @@ internal static class PresetEndpoints
         return await ScheduleEndpoints.List(who, grains, previews);
     }
 
-    private static Setup ReadSetup(SetupRequest request, Dictionary<string, string[]> errors, TimeProvider clock)
+    private static Setup ReadSetup(SetupRequest request, Setup usual, Dictionary<string, string[]> errors, TimeProvider clock)
     {
         var zone = errors.ReadZone(request.TimeZone, clock, null);
-        var setup = Setup.Recommended with
+        var setup = usual with
         {
             TimeZone = zone.Id,
-            NightlySecurity = request.NightlySecurity ?? Setup.Recommended.NightlySecurity,
-            RebootGuests = request.RebootGuests ?? Setup.Recommended.RebootGuests,
+            NightlySecurity = request.NightlySecurity ?? usual.NightlySecurity,
+            RebootGuests = request.RebootGuests ?? usual.RebootGuests,
         };
         if (request.When?.Trim() is not { } when)
         {
@@ -189,8 +198,13 @@ internal static class PresetEndpoints
             return $"The schedule {spec.Name} already exists, and stays as it is.";
         }
 
-        var own = book.Schedules.FirstOrDefault(schedule =>
-            who.Sees(schedule) && OneTime.Parse(schedule.When) is null && ScheduleSpec.Of(schedule).Action == spec.Action);
-        return own is null ? null : $"The schedule {spec.Name} is not created, because you already have {own.Name} for that kind of work.";
+        var repeating = book.Schedules.Where(schedule => OneTime.Parse(schedule.When) is null && !schedule.IsExploitedOnly);
+        if (repeating.FirstOrDefault(schedule => who.Sees(schedule) && ScheduleSpec.Of(schedule).Action == spec.Action) is not { } own)
+        {
+            return null;
+        }
+
+        var advice = own.Enabled ? null : " That schedule is disabled, so enable or delete it.";
+        return $"The schedule {spec.Name} is not created, because you already have {own.Name} for that kind of work.{advice}";
     }
 }

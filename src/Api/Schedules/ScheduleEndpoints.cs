@@ -73,7 +73,8 @@ internal static class ScheduleEndpoints
         var problem = saved.Problem;
         if (protects)
         {
-            problem ??= await new SettingWrites(http, grains, clock).TurnProtectionOn(who);
+            var withReverts = Setup.Recommended.ExcludeDeclined(book).Revert;
+            problem ??= await new SettingWrites(http, grains, clock).TurnProtectionOn(who, withReverts);
         }
 
         problem ??= (await grains.Book().Put(schedule)).ToResult();

@@ -34,7 +34,7 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
     }
 
     /// <summary>Turns protection on for all guests, unless a person has chosen their method.</summary>
-    public async Task<ProblemHttpResult?> TurnProtectionOn(Requester who)
+    public async Task<ProblemHttpResult?> TurnProtectionOn(Requester who, bool withReverts)
     {
         const string All = ProtectionScopes.Default;
         var groups = grains.GetGrain<IGroupsGrain>(0);
@@ -44,11 +44,11 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
             return null;
         }
 
-        // An older silo would drop the field. The shared prompt asks about it after the upgrade.
+        // An older silo would drop the field. It is offered after the upgrade.
         var next = ProtectionScopes.TurnedOn(stored.Protections)[All];
-        if (!await grains.AreAllSilosUpgraded())
+        if (!withReverts || !await grains.AreAllSilosUpgraded())
         {
-            next = next with { Revert = null };
+            next = next with { Revert = stored.Protections.GetValueOrDefault(All)?.Revert };
         }
 
         return stored.JudgeProtection(All, next, who, errors: []).Problem

@@ -11,7 +11,7 @@ internal sealed record Setup
 
     /// <summary>The one definition of the recommended setup. A new member that is on here also needs an <see cref="Offer"/>.</summary>
     public static readonly Setup Recommended =
-        new() { Protect = true, NightlySecurity = true, RemoveOldKernels = true, RebootServer = true };
+        new() { Protect = true, Revert = true, NightlySecurity = true, RemoveOldKernels = true, RebootServer = true };
 
     private const string Nodes = "hosts";
     private const string Reboots = "restarts";
@@ -24,8 +24,11 @@ internal sealed record Setup
     /// <summary>Null for the server's.</summary>
     public string? TimeZone { get; init; }
 
-    /// <summary>True for a snapshot or backup before each update, and reverts.</summary>
+    /// <summary>True for a snapshot or backup before each update.</summary>
     public bool Protect { get; init; }
+
+    /// <summary>True when <see cref="Protect"/> also turns reverts on.</summary>
+    public bool Revert { get; init; }
 
     public bool NightlySecurity { get; init; }
 
@@ -40,6 +43,15 @@ internal sealed record Setup
     public DayOfWeek NodeDay => ShiftDay(-1);
 
     public static bool CreatesSchedule(string name) => name is Guests or Nodes or Reboots or Coverage.NightlyName;
+
+    /// <summary>Leaves out the parts that the owner has declined as offers.</summary>
+    public Setup ExcludeDeclined(ScheduleBook book) => this with
+    {
+        Revert = Revert && !OfferNames.IsDeclined(OfferNames.Revert, book),
+        NightlySecurity = NightlySecurity && !OfferNames.IsDeclined(OfferNames.Nightly, book),
+        RemoveOldKernels = RemoveOldKernels && !OfferNames.IsDeclined(OfferNames.OldKernels, book),
+        RebootServer = RebootServer && !OfferNames.IsDeclined(OfferNames.ServerReboot, book),
+    };
 
     /// <summary>Lists the schedules, each with a sentence that describes it.</summary>
     /// <param name="sources">The sources of the guests' weekly update.</param>
@@ -67,9 +79,10 @@ internal sealed record Setup
                 WindowMinutes = 180,
                 Filter = "proxmox_role=='guest'",
             };
+            var server = RebootServer ? "including" : "except";
             yield return (
                 RebootServer ? reboots.TurnOn(ScheduleSwitch.RebootServer) : reboots,
-                $"Guests that still use outdated libraries are rebooted {reboots.When}.");
+                $"Guests that still use outdated libraries are rebooted {reboots.When}, {server} the server's own.");
         }
     }
 

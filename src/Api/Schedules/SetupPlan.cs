@@ -6,6 +6,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Sources;
+using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 
@@ -52,21 +53,25 @@ internal sealed class SetupPlan(
         }
     }
 
-    /// <summary>Stores the plan, together with the offers that the user has already declined by leaving them out.</summary>
-    public async Task<ProblemHttpResult?> Save(HttpContext http, string[] declined)
+    /// <summary>Stores the plan.</summary>
+    public async Task<ProblemHttpResult?> Save(HttpContext http)
     {
         // Protection has another store. It goes first, because it starts no work, and no crash may leave a schedule without it.
-        if (TurnsProtectionOn && await new SettingWrites(http, grains, clock).TurnProtectionOn(who) is { } unprotected)
+        if (TurnsProtectionOn && await new SettingWrites(http, grains, clock).TurnProtectionOn(who, setup.Revert) is { } unprotected)
         {
             return unprotected;
         }
 
-        if (added.Count is 0)
+        try
         {
-            return null;
+            return added.Count is 0 ? null : (await grains.Book().PutAll([.. added])).ToResult();
         }
-
-        return (await grains.Book().PutAll([.. added], declined.ToDictionary(name => name, _ => false))).ToResult();
+        catch (TypeLoadException failure) when (ReleaseGate.IsUnknownCall(failure))
+        {
+            // The book is on a silo of the previous release, which takes one schedule at a time.
+            var refusals = await Task.WhenAll(added.Select(grains.Book().Put));
+            return refusals.FirstOrDefault(refusal => refusal is not null).ToResult();
+        }
     }
 
     /// <summary>Warns that the guests will have no protection; null when they will.</summary>

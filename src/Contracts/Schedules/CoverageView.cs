@@ -31,7 +31,7 @@ public sealed record CoverageView(
 /// <summary>The answer to a <see cref="CoverageView"/>.</summary>
 /// <param name="Update">
 /// In place of <c>offers</c>: one answer for the offers vm, compose, podman, application, reboot_server, revert, remove_old_kernels and
-/// nightly, and never for a later one. A yes leaves declined offers off, unless it only takes back such a no.
+/// nightly, and never for a later one. Declined offers stay off, unless all were declined in one answer that this reverses.
 /// </param>
 public sealed record CoverageRequest(bool? Update = null) : IAudited
 {

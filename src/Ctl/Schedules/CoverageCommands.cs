@@ -46,7 +46,13 @@ internal static class CoverageCommands
             listing.Say($"{offer.Name}{(offer.IsDeclined ? " (declined)" : null)}: {Explain(offer)}");
         }
 
-        listing.Say(offers.Count is 0 ? NothingFound : "Answer with nannyctl coverage accept OFFER, or nannyctl coverage decline OFFER.");
+        var names = coverage.Offers.Count > 0 ? " OFFER" : null;
+        listing.Say(offers.Count is 0 ? NothingFound : $"To accept: nannyctl coverage accept{names}");
+        if (offers.Any(offer => !offer.IsDeclined))
+        {
+            listing.Say($"To decline: nannyctl coverage decline{names}");
+        }
+
         if (ForAgents(coverage) is { } cure)
         {
             listing.Say(cure);
@@ -118,7 +124,7 @@ internal static class CoverageCommands
     {
         if (coverage.Offers.Count is 0 && coverage.Found is { } found)
         {
-            return [new("Without a name", $"Update {found}", found, coverage.Allows) { IsDeclined = !coverage.IsOpen }];
+            return [new("Everything", $"Update {found}", found, coverage.Allows) { IsDeclined = !coverage.IsOpen }];
         }
 
         return coverage.Offers;

@@ -36,20 +36,10 @@ public sealed record ScheduleBook
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, bool>? Answers { get; init; }
 
-    /// <summary>The offers that were declined individually, which only a request that names them can accept; null for none.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<string>? DeclinedByName { get; init; }
-
-    /// <summary>Adds or replaces schedules and records individual answers, or refuses all of it.</summary>
-    public Outcome<ScheduleBook> WithAll(IEnumerable<Schedule> schedules, IReadOnlyDictionary<string, bool> answers)
+    /// <summary>Adds or replaces several schedules, or refuses all of them.</summary>
+    public Outcome<ScheduleBook> WithAll(IEnumerable<Schedule> schedules)
     {
         var book = this;
-        foreach (var (name, isYes) in answers)
-        {
-            var others = (book.DeclinedByName ?? []).Except([name]);
-            book = book.WithAnswer([name], isYes) with { DeclinedByName = [.. isYes ? others : others.Append(name)] };
-        }
-
         foreach (var schedule in schedules)
         {
             var next = book.With(schedule);

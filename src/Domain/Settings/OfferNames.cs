@@ -21,6 +21,12 @@ public static class OfferNames
     /// <summary>The reboot of the server's own guest.</summary>
     public const string ServerReboot = "reboot_server";
 
+    /// <summary>
+    /// Not an offer. It is stored as a no once the owner has answered offers separately, and from then on a declined offer can only be
+    /// accepted by name. It is kept among the answers because older silos preserve those.
+    /// </summary>
+    public const string AllAtOnce = "all_at_once";
+
     /// <summary>The offers that a request without names answers. Never add one, because scripts send that request unattended.</summary>
     public static IReadOnlyList<string> Unnamed { get; } =
         [Vms, .. UpdateSourceList.OfferedUnnamed, ServerReboot, Revert, OldKernels, Nightly];
@@ -32,17 +38,16 @@ public static class OfferNames
     public static IEnumerable<string> All => [.. OfFindings, ServerReboot, Revert, OldKernels, Nightly];
 
     /// <summary>
-    /// Works out what a yes without names means. It accepts the open offers and confirms the declined ones, so that sending it twice
-    /// changes nothing more. Only when no offer is open does it take back a no, and only one that was itself given without names.
+    /// Works out what a yes without names means. It accepts the open offers and leaves the declined ones off. The exception is an owner
+    /// who has declined everything in one answer and now reverses it.
     /// </summary>
     public static Dictionary<string, bool> ReadUnnamedYes(IEnumerable<Offer> offers, ScheduleBook book)
     {
         var covered = offers.Where(offer => Unnamed.Contains(offer.Name)).ToArray();
-        if (covered.Any(offer => !offer.IsDeclined))
-        {
-            return covered.ToDictionary(offer => offer.Name, offer => !offer.IsDeclined);
-        }
-
-        return covered.ToDictionary(offer => offer.Name, offer => book.DeclinedByName?.Contains(offer.Name) is not true);
+        var isReversal = covered.All(offer => offer.IsDeclined) && !IsDeclined(AllAtOnce, book);
+        return covered.ToDictionary(offer => offer.Name, offer => isReversal || !offer.IsDeclined);
     }
+
+    /// <summary>True when the owner's last answer to an offer was no.</summary>
+    public static bool IsDeclined(string name, ScheduleBook book) => book.Answers?.GetValueOrDefault(name, true) is false;
 }

@@ -26,7 +26,7 @@ public interface IScheduleBookGrain : IGrainWithIntegerKey
 
     /// <inheritdoc cref="ScheduleBook.WithAll"/>
     [Alias("PutAll")]
-    Task<Refusal?> PutAll(Schedule[] schedules, Dictionary<string, bool> answers);
+    Task<Refusal?> PutAll(Schedule[] schedules);
 
     /// <inheritdoc cref="ScheduleBook.Without"/>
     [Alias("Remove")]
@@ -97,7 +97,7 @@ internal sealed class ScheduleBookGrain(
 
     public Task<Refusal?> Put(Schedule schedule) => Store(Book.With(schedule));
 
-    public Task<Refusal?> PutAll(Schedule[] schedules, Dictionary<string, bool> answers) => Store(Book.WithAll(schedules, answers));
+    public Task<Refusal?> PutAll(Schedule[] schedules) => Store(Book.WithAll(schedules));
 
     public Task<Refusal?> Remove(Schedule schedule) => Store(Book.Without(schedule));
 

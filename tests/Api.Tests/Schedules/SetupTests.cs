@@ -1,8 +1,11 @@
 using System.Text.Json.Nodes;
+using NannyOrleans.Api.Schedules;
 using NannyOrleans.Api.Tests.Config;
 using NannyOrleans.Api.Tests.Support;
 using NannyOrleans.Contracts.Config;
 using NannyOrleans.Contracts.Schedules;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
 using NannyOrleans.Protocol.Inventories;
 using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;
 
@@ -73,6 +76,10 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         Assert.Equal(["hosts", "mine"], (await Export())["schedules"]!.AsArray().Select(spec => $"{spec!["name"]}"));
         Assert.Equal(2, setup.Kept.Count(sentence => sentence.Contains("you already have mine", StringComparison.Ordinal)));
     }
+
+    [Fact]
+    public void The_setup_leaves_out_what_the_owner_has_declined() => Assert.Equal(
+        new Setup { Protect = true }, Setup.Recommended.ExcludeDeclined(new ScheduleBook().WithAnswer(OfferNames.All, isYes: false)));
 
     [Fact]
     public async Task Accepting_new_offers_leaves_the_declined_ones_off()

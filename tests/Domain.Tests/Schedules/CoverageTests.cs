@@ -139,7 +139,7 @@ public sealed class CoverageTests
         Assert.Equal(new() { ["vm"] = true, ["application"] = false }, answers);
 
         // The same request comes a second time.
-        book = book.WithAll([], answers).Value!;
+        book = book.WithAnswer([OfferNames.AllAtOnce], isYes: false);
         Assert.False(OfferNames.ReadUnnamedYes(new Coverage([Kuma], null, book).Offers, book)["application"]);
     }
 

@@ -190,7 +190,9 @@ public sealed class FirstSundayTests : IDisposable
         var list = page.GetByRole(AriaRole.Region, new() { Name = "Get started" });
         await Click(Button("Set up"));
         await Shows("next run on Sun ");
-        await Shows("1 VM, 1 Compose project, 1 helper script");
+        await Shows("Update 1 VM");
+        await Shows("Update 1 Compose project");
+        await Shows("Run 1 helper script");
         await Click(Button("Turn on selected"));
         await Expect(Button("Turn on selected")).ToHaveCountAsync(0, new() { Timeout = patience });
 
