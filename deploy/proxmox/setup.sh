@@ -335,7 +335,7 @@ Container $id (${set[hostname]}) gets ${set[cores]} core(s), ${set[memory]} MiB 
 and the address ${set[ip]} on ${set[bridge]}${set[vlan]:+ in VLAN ${set[vlan]}}.${set[dns]:+ It uses ${set[dns]} for DNS.}
 END
     if [[ -n ${set[restore]:-} ]]; then
-        echo "It gets the data of ${set[restore]}. Schedules stay paused until you resume them."
+        echo "It gets the data of ${set[restore]}. Updates and reboots then wait until you run: nannyctl schedule resume"
     else
         echo "Each host of this cluster gets an agent, which runs as root. No update is installed until you say so."
     fi

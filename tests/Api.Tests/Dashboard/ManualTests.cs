@@ -94,6 +94,7 @@ public sealed partial class ManualTests
     [InlineData("2FA", "Users and tokens: Password and two-factor authentication (2FA)")]
     [InlineData("PBS", "Snapshots, backups and rollbacks: Your backup jobs and Proxmox Backup Server (PBS)")]
     [InlineData("timezone", "Dates, times and time zones: Time zone")]
+    [InlineData("requirements", "Install: Requirements")]
     [InlineData("uninstall", "Maintain the server: Uninstall")]
     [InlineData("reboot", "Reboots and service restarts: Reboot a guest or another machine")]
     [InlineData("single node", "Update Proxmox VE hosts: Update a single node")]
