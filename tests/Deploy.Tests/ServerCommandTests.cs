@@ -24,6 +24,10 @@ public sealed class ServerCommandTests : IDisposable
             'systemctl show --property ActiveState'*) cat state ;;
             'systemctl stop nanny-api') echo inactive >state ;;
             'systemctl start'*nanny-api) echo active >state ;;
+            systemd-run*--replace)
+                mkdir data/replaced-now
+                mv data/grains.db data/replaced-now
+                echo restored | tee data/grains.db >data/grains.db-wal ;;
             systemd-run*/usr/bin/env) echo "NANNY_Silo__DataDirectory=$PWD/data"; tr -d '"' <etc/nannyorleans.env ;;
         esac
         """;
@@ -50,6 +54,8 @@ public sealed class ServerCommandTests : IDisposable
     [Theory]
     [InlineData(Restore, "systemd-run*--replace", "activating", "")]
     [InlineData(Restore, "systemd-run*--replace", "inactive", "")]
+    [InlineData(Restore, "systemctl start nanny-api", "active", "")]
+    [InlineData(Restore, "systemctl start nanny-api", "active", "TERM")]
     [InlineData(Move, "systemd-run*move-to-postgres", "activating", "")]
     [InlineData(Move, "systemd-run*move-to-postgres", "activating", "TERM")]
     [InlineData(Move, "systemctl start nanny-api", "active", "")]
@@ -67,6 +73,16 @@ public sealed class ServerCommandTests : IDisposable
     }
 
     [Theory]
+    [InlineData($"echo NANNY_Silo__Postgres=Host=db >etc/nannyorleans.env; {Restore}", "The backup stays restored")]
+    [InlineData(Move, "needs a new, empty database")]
+    public async Task A_failed_start_says_what_remains_in_PostgreSQL(string command, string words)
+    {
+        await Run(1, $"{command} 2>errors", "systemctl start nanny-api");
+
+        Assert.Contains(words, Read("errors"), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(Restore)]
     [InlineData($"echo NANNY_Silo__Postgres=Host=db >etc/nannyorleans.env; {Restore}")]
     [InlineData(Move)]
@@ -79,7 +95,7 @@ public sealed class ServerCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData(Restore, "data/grains.db")]
+    [InlineData(Restore, "restored\ndata/replaced-now/grains.db:NANNY_own=yes\netc/")]
     [InlineData(Move, "NANNY_Silo__Postgres=\"Host=db\"")]
     [InlineData(Join, "(?s)data/audit.key:NANNY_other.*data/replaced-\\w+/audit.key:NANNY_own.*etc/nannyorleans.env:NANNY_other")]
     public async Task A_success_is_kept_even_with_an_older_program_that_cannot_check_its_input(string command, string expected)

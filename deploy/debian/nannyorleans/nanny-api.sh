@@ -6,8 +6,8 @@ program=/usr/lib/nannyorleans/current/nanny-api settings=/etc/nannyorleans/nanny
 keys='token-signing.pem token-encryption.key script-catalogue.pem script-custom.pem silo-tls.pem audit.key'
 
 usage() {
-    echo 'Usage, as root: nanny-api backup DIRECTORY | restore DIRECTORY [--replace] | migrate | audit verify | rotate-script-keys'
-    echo '                nanny-api reset-password NAME [--remove-second-factor] | authority [--fingerprint]'
+    echo 'Usage, as root: nanny-api backup DIRECTORY | restore DIRECTORY [--replace] [--check] | migrate | audit verify'
+    echo '                nanny-api reset-password NAME [--remove-second-factor] | authority [--fingerprint] | rotate-script-keys'
     echo '                nanny-api move-to-postgres [--address ADDRESS] | join-data | join [--address ADDRESS]'
     exit "$1"
 }
@@ -63,7 +63,7 @@ start_server() {
         journalctl --unit nanny-api --lines 30 --output cat --no-pager >&2 || true
         fail "The server has not started; see above."
     fi
-    was_running='' has_new_settings='' has_new_data=''
+    was_running='' has_new_settings='' has_new_data='' failure_note=''
     if systemctl --quiet is-enabled nanny-backup.timer; then systemctl start nanny-backup.timer; fi
 }
 
@@ -78,7 +78,29 @@ check_input() {
     run "$@" --check </dev/null >"$work/checked" 2>&1 || [ $? -eq 2 ] || { cat "$work/checked" >&2; exit 1; }
 }
 
-find_data_files() { find "$data" -maxdepth 1 -type f ! -name appsettings.json "$@"; }
+find_data_files() { find -H "$data" -maxdepth 1 -xtype f ! -name appsettings.json "$@"; }
+
+# Hard links take no space, and one of the two directories is complete at any time.
+link_data_aside() {
+    aside=$(mktemp -d "$data/replaced-XXXXXX")
+    [ ! -e "$settings" ] || cp "$settings" "$aside/"
+    chown -R nannyorleans: "$aside"
+    find_data_files -exec ln -t "$aside" {} +
+    has_new_data=yes
+}
+
+put_data_back() {
+    find_data_files -delete
+    find "$aside" ! -type d ! -name "${settings##*/}" -exec mv -t "$data" {} + || return
+    rm -r "$aside"
+    # The files that a restore has moved aside are now links to the live data, and must not be mistaken for a copy.
+    for file in "$data"/replaced-*/*; do
+        [ "$(stat -c %d:%i "$file" 2>&1)" = "$(stat -c %d:%i "$data/${file##*/}" 2>/dev/null)" ] || continue
+        rm "$file"
+        rmdir --ignore-fail-on-non-empty "${file%/*}"
+    done
+    echo "The server's previous data is back in place." >&2
+}
 
 # Unless the server has started with the change, its data and settings are put back, and it runs again if it ran before.
 clean_up() {
@@ -86,14 +108,14 @@ clean_up() {
     trap '' INT TERM HUP PIPE
     systemctl stop "$worker" 2>/dev/null # it outlives an interrupted systemd-run
     [ -z "$has_new_settings$has_new_data" ] || systemctl stop nanny-api
-    if [ -n "$has_new_data" ]; then
-        find_data_files -delete
-        find "$aside" -type f ! -name "${settings##*/}" -exec mv -t "$data" {} + && rm -r "$aside"
+    if [ -n "$has_new_data" ] && ! put_data_back; then
+        was_running='' failure_note="The server is stopped. Move its previous data from $aside to $data, and then start it."
     fi
     if [ -n "$has_new_settings" ]; then
         cp -p "$work/previous" "$settings.new" && sync "$settings.new" && mv "$settings.new" "$settings" &&
-            echo "The server's previous data and settings are back in place." >&2
+            echo "The server's previous settings are back in place." >&2
     fi
+    [ -z "$failure_note" ] || echo "$failure_note" >&2
     if [ -n "$was_running" ]; then
         systemctl reset-failed nanny-api 2>/dev/null
         systemctl start --no-block nanny-api && echo "The server is starting again." >&2
@@ -113,12 +135,16 @@ restore() {
     # With PostgreSQL, a running server still uses its previous database. Restarting it after a failure would put it on the empty one.
     if [ -n "$replaces" ] && [ -z "$(value_of NANNY_Silo__Postgres)" ]; then
         check_input "$@"
+        data=$(value_of NANNY_Silo__DataDirectory)
         stop_server
+        [ ! -d "$data" ] || link_data_aside
     fi
     run --unit "$worker" "$@"
     if [ -n "$replaces" ]; then
+        [ -n "$aside" ] || failure_note="The backup stays restored, and the server uses it from its next start. Don't restore it again."
         stop_server
         start_server
+        [ -z "$aside" ] || rm -r "$aside" # the program has kept the files that it replaced
     fi
 }
 
@@ -139,6 +165,7 @@ move_to_postgres() {
     save_settings "$settings"
     [ "$(value_of NANNY_Silo__Postgres)" = "$connection" ] ||
         fail "Another file in /etc/nannyorleans overrides NANNY_Silo__Postgres. Remove that line, and run this again."
+    failure_note="The server may have used the copy in PostgreSQL, so repeating the migration needs a new, empty database."
     start_server
     echo "This server now uses PostgreSQL. Other servers reach it at $(value_of NANNY_Silo__Address), so keep that address fixed."
     remind_of_client
@@ -170,11 +197,7 @@ join_servers() {
     assignment NANNY_Silo__Address "$address" >>"$work/added"
     [ -e "$settings" ] || : >"$settings"
     stop_server
-    aside=$(mktemp -d "$data/replaced-XXXXXX")
-    cp "$settings" "$aside/"
-    chown -R nannyorleans: "$aside"
-    find_data_files -exec ln -t "$aside" {} + # links, so that one of the two directories is complete at any time
-    has_new_data=yes
+    link_data_aside
     find_data_files -delete
     find "$work" -maxdepth 1 -type f \( -name '*.pem' -o -name '*.key' -o -name plain-port-closed \) \
         -exec install -m 600 -o nannyorleans -g nannyorleans -t "$data" {} +
@@ -193,7 +216,7 @@ case $command in
 esac
 [ "$(id -u)" = 0 ] || fail "Run this as root."
 work=$(mktemp -d /run/nanny-api.XXXXXX)
-worker=nanny-api-command-$$.service was_running='' has_new_settings='' has_new_data=''
+worker=nanny-api-command-$$.service was_running='' has_new_settings='' has_new_data='' failure_note='' aside=''
 trap clean_up EXIT
 trap 'exit 1' INT TERM HUP PIPE
 case $command in
