@@ -19,7 +19,7 @@ Run it again after a failure, or on a new host of the cluster: it does only what
 
   --key FINGERPRINT  refuse the repository unless its release key has this fingerprint
   --repository URL   the apt repository, which the server keeps using for upgrades (a release's script knows its own)
-  --copy-from URL    install or upgrade from a temporary repository, such as that of ./nanny serve. This host keeps a copy,
+  --copy-from URL    install or upgrade from a temporary repository, such as that of ./nanny serve. This node keeps a copy,
                      which needs neither a URL nor --key: bash /var/lib/nannyorleans-setup/setup.sh [OPTION...]
   --watch-only       the hosts report and check, and refuse every change
   --update-commands  the hosts allow helper scripts and other update commands in guests
@@ -362,7 +362,7 @@ If that is lost, see Install in the manual."
 
 # shellcheck disable=SC2016 # for the container's shell to expand
 install_server() {
-    local state source=$repository needed="Debian's servers"
+    local state source=$repository needed="Debian's servers" awaits_restore='' failure
     state=$(inside 'dpkg-query --show --showformat "\${db:Status-Status}" nannyorleans 2>/dev/null || true')
     [[ $state != installed || -n ${set[copy-from]:-} ]] || return 0
     read_repository
@@ -373,6 +373,9 @@ install_server() {
     else
         needed+=" and $repository"
     fi
+    failure="apt could not install the server; see above. If a download has failed, check that the container can reach $needed."
+    [[ $state != installed ]] || failure="The server could not be upgraded. Fix the cause that is shown above."
+    [[ -z ${set[restore]:-} || $(marks) == *setup-restored* ]] || awaits_restore=yes
     say "Installing the server from $repository"
     mask_networkd_wait
     # A copy is an apt source only during the installation, so later updates of the container don't depend on it.
@@ -382,15 +385,14 @@ install_server() {
         apt_get() { apt-get -qq -y -o DPkg::Lock::Timeout=300 -o DPkg::Use-Pty=0 "$@"; }
         case $1 in file:*) trap "rm -rf $list ${1#file:}" EXIT ;; esac
         rm -f "$list"
+        export NANNY_INSTALL_WITHOUT_START="$3"
         dpkg --configure --pending || true # a newer version may replace the one that fails
         if [ ! -e /usr/sbin/update-ca-certificates ]; then apt_get update; apt_get install ca-certificates; fi
         mkdir -p /etc/apt/keyrings
         echo "$2" | base64 -d >/etc/apt/keyrings/nannyorleans.gpg
         echo "deb [signed-by=/etc/apt/keyrings/nannyorleans.gpg] $1 ./" >"$list"
         apt_get update --error-on=any
-        export NANNY_INSTALL_WITHOUT_START="$3"
-        apt_get install nannyctl nannyorleans' "$source" "$(base64 -w 0 "$work/repository/key.gpg")" "${set[restore]:+yes}" ||
-        fail "apt could not install the server; see above. The container must reach $needed."
+        apt_get install nannyctl nannyorleans' "$source" "$(base64 -w 0 "$work/repository/key.gpg")" "$awaits_restore" || fail "$failure"
     [[ -z ${set[copy-from]:-} ]] || keep_copy
 }
 
@@ -450,7 +452,8 @@ restore_backup() {
         mkdir -m 700 "$copy"
         tar -C "$copy" -x --no-same-owner
         nanny-api restore "$copy" --replace </dev/null
-        rm -r "$copy"' || fail "The backup could not be restored; see above."
+        rm -r "$copy"' || fail "The backup could not be restored; see above.
+If it is from a newer release, run that release's installer command with --copy-from and --restore."
     mark protected
     mark connected
     mark restored
@@ -508,6 +511,11 @@ connect_hosts() {
         if [[ -n ${set[new-server]:-} ]]; then
             options+=(--move)
         elif [[ -z $(ip_in "$known") ]] || ! is_pinned; then
+            if [[ -n ${set[copy-from]:-} && -z ${set[restore]:-} && $done_before == *setup-connected* ]]; then
+                echo "The server runs $version. This node's agent was not changed, because it uses $known instead of $url."
+                echo "To upgrade the agents, press Upgrade all under Settings, Agents."
+                return
+            fi
             echo "The agent of this host uses $known, but the server is at $url. No host was changed."
             echo "If that is your own name for the server, point it at $address. To connect hosts, use the command under Settings, Agents."
             [[ -n ${set[restore]:-} ]] || exit 1

@@ -381,6 +381,36 @@ public sealed class SetupScriptTests : IDisposable
     }
 
     [Theory]
+    [InlineData("agent", 0, "Upgrade all")]
+    [InlineData("apt-fails", 1, "could not be upgraded")]
+    public async Task An_upgrade_reports_its_own_result_even_if_the_agent_uses_a_DNS_name(string file, int code, string words)
+    {
+        Serve("2");
+        await Ends(0, line: CopyLine);
+        Put(file, "https://nanny.example.com/");
+
+        Assert.Contains(words, await Ends(code, line: CopyLine));
+        Assert.DoesNotContain("install.sh", Calls);
+    }
+
+    [Fact]
+    public async Task An_upgrade_leaves_the_server_stopped_only_until_the_backup_is_restored()
+    {
+        const string WithoutStart = " a2V5 yes ";
+        Serve("2");
+        PutBackup();
+        Put("restore-fails");
+        Assert.Contains("newer release", await Ends(1, "--restore backup", CopyLine));
+
+        File.Delete(directory.PathOf("restore-fails"));
+        await Ends(0, "--restore backup", CopyLine);
+        Assert.Contains(WithoutStart, Calls);
+
+        await Ends(0, "--restore backup", CopyLine);
+        Assert.DoesNotContain(WithoutStart, Calls);
+    }
+
+    [Theory]
     [InlineData("served/nannyorleans_1.deb", "cut off", "wrong checksum")]
     [InlineData("architecture", "arm64", "no nannyctl package for arm64")]
     public async Task An_unusable_copy_is_refused_before_the_container_is_created(string file, string text, string words)

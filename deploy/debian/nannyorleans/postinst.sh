@@ -86,6 +86,9 @@ run_as_before() {
         --property "$(systemctl show --property Environment nanny-api)" "$@" </dev/null
 }
 
+# The installer restores a backup next. If an older release has refused that backup, this upgrades a server that has never run.
+awaits_restore() { [ "${NANNY_INSTALL_WITHOUT_START:-}" = yes ] && [ ! -e "$data/token-signing.pem" ] && [ ! -e "$data/grains.db" ]; }
+
 # The version before makes the backup, because it restores none of a newer release.
 back_up() {
     program=${before:+$before/nanny-api}
@@ -150,7 +153,7 @@ END
 fi
 
 before=$(readlink "$home/good" || true)
-back_up
+awaits_restore || back_up
 release=$(mktemp -d "$home/release-XXXXXX")
 cp -alT "$home/packaged" "$release"
 touch "$release/$mark"
@@ -167,8 +170,8 @@ for unit in nanny-api.service nanny-backup.timer; do
     if deb-systemd-helper --quiet was-enabled "$unit"; then deb-systemd-helper enable "$unit" >/dev/null; fi
 done
 
-if [ -d /run/systemd/system ] && [ -n "$is_new" ] && [ "${NANNY_INSTALL_WITHOUT_START:-}" = yes ]; then
-    systemctl daemon-reload # a backup is restored next
+if [ -d /run/systemd/system ] && awaits_restore; then
+    systemctl daemon-reload
 elif [ -d /run/systemd/system ]; then
     began=$(date +%s)
     systemctl daemon-reload
