@@ -8,12 +8,20 @@ namespace NannyOrleans.EndToEnd.Tests;
 [Collection(nameof(UnattendedYearTests))] // Both boot many containers, so they take turns.
 public sealed class UnattendedNightTests
 {
+    private static readonly string[] RequiredFigures =
+    [
+        "outages-repaired-or-reported", "good-updates-rolled-back", "fault-free-nights-left-down", "lasting-outages",
+        "good-updates-not-installed", "nights-not-finished", "acknowledged-writes-lost", "bad-updates-repaired",
+        "bad-versions-installed-twice", "guests-left-off", "host-damage-not-reported", "good-host-updates-not-finished",
+    ];
+
     [Fact]
     public async Task Outages_among_dependent_guests_are_repaired_or_reported_and_good_updates_stay()
     {
         var output = await Play("--nights", "3", "--seed", "1", "--reboots", "yes");
 
         JudgedFigures.RequireAll(output);
+        JudgedFigures.RequireReported(output, RequiredFigures);
     }
 
     [BeforeRelease]
