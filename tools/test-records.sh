@@ -3,6 +3,7 @@
 #
 # Each selection of tests has a directory with a file for each project, to which tests/Sizes/ClassRecorder.cs appends lines of
 # "started|passed|failed|skipped CLASS TESTS SOURCES". The last line of a class counts, and the class * stands for a whole project.
+# --resume turns earlier failures into "retry CLASS", so that --failed still finds them after an interruption.
 
 all_records=artifacts/test-records
 
@@ -18,7 +19,7 @@ open_records() {
         [[ -d $records ]] || refuse "These tests have not run here yet. Leave out --$rerun."
         say "Continuing: ./nanny test ${selection[*]}"
     fi
-    printf '%s\n' "${selection[@]}" | sed '/^$/d' >"$all_records/last"
+    remember_selection
     for project in "${projects[@]}"; do
         touch "$records/$project"
         [[ -z $(failed_classes "$project") ]] || with_failures+=("$project")
@@ -27,6 +28,23 @@ open_records() {
     [[ ${#with_failures[@]} -gt 0 ]] || stop "No test class has failed, so nothing was run. To finish an interrupted run, use --resume."
     projects=("${with_failures[@]}")
 }
+
+# Makes this the last run, unless a broader one has yet to pass. The file "unfinished" has the breadth of that run.
+remember_selection() {
+    local -A ranks=([quick]=0 [usual]=1 [long]=2)
+    local breadth=$((${#projects[@]} * 3 + ${ranks[$size]}))
+    [[ -n $filter ]] || breadth=$((breadth + 1000)) # broader than any run with a filter
+    if ! is_last_run && [[ -e $all_records/unfinished && $breadth -lt $(<"$all_records/unfinished") ]]; then
+        echo "On their own, --failed and --resume still continue: ./nanny test $(paste -sd ' ' "$all_records/last")"
+        return
+    fi
+    print_selection >"$all_records/last"
+    echo "$breadth" >"$all_records/unfinished"
+}
+
+print_selection() { printf '%s\n' "${selection[@]}" | sed '/^$/d'; }
+is_last_run() { [[ -e $all_records/last && $(print_selection) == "$(<"$all_records/last")" ]]; }
+record_success() { if [[ $rerun != failed ]] && is_last_run; then rm -f "$all_records/unfinished"; fi; }
 
 # Everything that can invalidate a result. If git can't tell, the description matches no other.
 describe_sources() {
@@ -39,7 +57,7 @@ describe_sources() {
 latest_records() { awk '{ last[$2] = $0 } END { for (class in last) print last[class] }' "$records/$1"; }
 
 # A class that started and never ended may be the one that hung or crashed.
-failed_classes() { latest_records "$1" | awk '$1 == "failed" || $1 == "started" { print $2 }'; }
+failed_classes() { latest_records "$1" | awk '$1 == "failed" || $1 == "started" || $1 == "retry" { print $2 }'; }
 
 # choose_classes PROJECT: sets class_filter to the options for its test program. NAME.earlier counts the tests that --resume leaves out.
 choose_classes() {
@@ -50,16 +68,19 @@ choose_classes() {
         [[ " ${classes[*]} " == *' * '* ]] || class_filter=(--filter-class "${classes[@]}")
     elif [[ $rerun == resume ]]; then
         latest_records "$1" | sed -n "/^passed .* $sources\$/p" >"$records/$1.new"
+        mapfile -t classes < <(cut -d ' ' -f 2 "$records/$1.new")
+        failed_classes "$1" | sed 's/^/retry /' >>"$records/$1.new"
         mv "$records/$1.new" "$records/$1"
-        mapfile -t classes < <(cut -d ' ' -f 2 "$records/$1")
         [[ ${#classes[@]} -gt 0 ]] || return 0
         class_filter=(--filter-not-class "${classes[@]}")
         awk '{ tests += $3 } END { print tests }' "$records/$1" >"$results/$1.earlier"
     fi
 }
 
-# record_exit PROJECT CODE: a failure that no class accounts for invalidates the whole project. 8 means that no test ran.
+# record_exit PROJECT CODE: a failure that no class accounts for invalidates the whole project. 2 means failed tests, 8 that none ran.
 record_exit() {
-    sed -i '/^failed [*]$/d' "$records/$1"
-    if [[ $2 -ne 0 && $2 -ne 8 && -z $(failed_classes "$1") ]]; then echo 'failed *' >"$records/$1"; fi
+    sed -i -E '/^(failed|retry) [*]$/d' "$records/$1"
+    # A class that a complete run has not reached no longer exists.
+    if [[ $rerun == resume && $2 == [028] ]]; then sed -i '/^retry /d' "$records/$1"; fi
+    if [[ $2 -ne 0 && $2 -ne 8 && -z $(latest_records "$1" | awk '/^(failed|started) /') ]]; then echo 'failed *' >"$records/$1"; fi
 }

@@ -380,6 +380,7 @@ count_up() {
         echo "In CI a skipped test is a failure."
         code=1
     fi
+    [[ $code -ne 0 ]] || record_success
     if [[ $rerun == failed ]]; then echo "Only the classes that had failed were run. --resume runs the rest."; fi
     echo "It took $(minutes $((SECONDS - began)))."
     echo "$passed passed, $failed failed, $skipped skipped"

@@ -7,6 +7,8 @@ namespace NannyOrleans.Architecture.Tests;
 public sealed class TestRunnerTests : IAsyncLifetime
 {
     private const string Samples = $"./nanny test --quick Architecture {nameof(RunnerSamples)}";
+    private const string Records =
+        """. tools/test.sh; . tools/test-records.sh; begin() { read_test_options "$@"; open_records >/dev/null; }""";
 
     private readonly DirectoryInfo clone = Directory.CreateTempSubdirectory("nanny-runner-");
 
@@ -59,7 +61,22 @@ public sealed class TestRunnerTests : IAsyncLifetime
         var output = await Expect(1, "sed -i s/Steady/OldName/ artifacts/test-records/*/Architecture; ./nanny test --failed");
 
         Assert.Matches("not run: .*OldName", output);
+        await Expect(0, "./nanny test --resume");
     }
+
+    [Theory]
+    [InlineData("begin; begin Api Foo; record_success", "")]
+    [InlineData("begin --long; begin; record_success; begin Api", "--long")]
+    [InlineData("begin; record_success; begin Api Foo", "Api Foo")]
+    [InlineData("begin Api Foo; begin Api Bar", "Api Bar")]
+    public async Task A_narrower_run_only_replaces_a_last_run_that_has_passed(string runs, string last) =>
+        Assert.Equal($"{last}\n", await Expect(0, $"{Records}; {runs}; xargs <$all_records/last"));
+
+    [Fact]
+    public async Task An_interrupted_resume_keeps_the_failures() => Assert.Equal("Broken\n", await Expect(0, $"""
+        {Records}; begin Api; echo 'failed Broken 1 old' >"$records/Api"
+        rerun=resume; choose_classes Api; failed_classes Api
+        """));
 
     [Fact]
     public async Task The_jobs_of_the_hosted_workflow_test_every_project_once()
