@@ -169,6 +169,7 @@ wait_for_address() {
 # pct create disables systemd-networkd, but the first boot enables the unit that waits for it, which then fails after two minutes.
 mask_networkd_wait() {
     inside '
+        timeout 30 sh -c "until [ -S /run/systemd/private ]; do sleep 1; done" # a static address is there before systemd is
         if systemctl --quiet is-enabled systemd-networkd.service 2>/dev/null; then exit 0; fi
         systemctl --quiet mask --now systemd-networkd-wait-online.service
         systemctl reset-failed systemd-networkd-wait-online.service 2>/dev/null || true' ||
