@@ -2,6 +2,7 @@ using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Agent.Repairs;
 using NannyOrleans.Health.Checks;
 using NannyOrleans.Health.Comparisons;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Updates;
@@ -67,6 +68,13 @@ internal sealed class RepairStep : IUpdateStep
             || update.Evidence.Failed.ToChecks().Any(result => result.Id.Type is CheckType.Packages or CheckType.ServiceStart);
         var failure = new RepairCase(services) { MayRestart = !isBeyondRestart };
         if (update.Job is { SaveDays: null } or { Source: not null })
+        {
+            return failure;
+        }
+
+        // A revert first finishes the installation, so it would run the hanging script again, this time without a way to cancel it.
+        var wasStopped = update.Report.Outcome is JobOutcome.Cancelled || update.Report.Code is JobCode.Timeout;
+        if (wasStopped && update.Evidence.Failed.ToChecks().Any(result => result.Id.Type is CheckType.Packages))
         {
             return failure;
         }
