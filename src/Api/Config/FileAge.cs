@@ -50,9 +50,13 @@ internal sealed class FileAge
         var named = LaterSettings.Where(setting => setting.Since < FileForm.Version3 && setting.IsNamedIn(document));
         form = named.Select(setting => setting.Since).Append(declared).Max();
         groups = [.. (document["groups"] as JsonArray ?? []).OfType<JsonObject>().Select(group => group["name"]?.ToString().Trim())];
+        var actions = (document["schedules"] as JsonArray ?? []).OfType<JsonObject>().Select(schedule => $"{schedule["action"]}");
+        PredatesNightlySchedule = form < FileForm.Version2WithPolicies
+            && actions.Any(action => action.EndsWith("guests", StringComparison.OrdinalIgnoreCase));
     }
 
-    public bool HasNightlySchedules => form >= FileForm.Version2WithPolicies;
+    /// <summary>True for a file that updates guests, but is too old to have the nightly schedule that goes with that.</summary>
+    public bool PredatesNightlySchedule { get; }
 
     public bool HasGroup(string name) => groups.Contains(name);
 

@@ -113,6 +113,8 @@ internal sealed class Planning
             {
                 var newer = things.Where(section.IsNewerThanFile).ToArray();
                 leftAlone.AddRange(newer.Select(thing => $"the {section.Kind} {thing.Name}"));
+                leftAlone.AddRange(things.Except(newer).SelectMany(
+                    section.ListKeptFields, (thing, field) => $"{field} of the {section.Kind} {thing.Name}"));
                 Remove(section, [.. things.Except(newer)]);
             }
         }
@@ -240,7 +242,7 @@ internal sealed class Planning
         if (leftAlone.Count > 0)
         {
             var message = $"These settings are newer than the file and are kept: {Wording.FirstOf(leftAlone, MostLeftAlone)}. "
-                + "To manage them in the file, export it again.";
+                + $"To manage them in the file, export it again. A file with 'version: {Version}' removes those that it leaves out.";
             warnings.Add(new(string.Empty, message));
         }
     }

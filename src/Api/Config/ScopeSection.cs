@@ -47,6 +47,8 @@ internal abstract class ScopeSection(Draft draft) : Section(draft)
         return unknown.Count > 0 && settings.All(unknown.ContainsKey);
     }
 
+    public override IEnumerable<string> ListKeptFields(Thing thing) => FindUnknown(thing).Select(field => field.Key);
+
     /// <summary>Splits a pruned scope into what is removed, and the settings that stay because the file is too old to know them.</summary>
     protected (Thing Removed, T? Kept) SplitPruned<T>(Thing thing)
         where T : class

@@ -89,6 +89,9 @@ internal abstract class Section(Draft draft)
     /// <summary>True when the file is too old to have such a thing at all, so that pruning leaves it alone.</summary>
     public virtual bool IsNewerThanFile(Thing thing) => !draft.File.Knows(Name);
 
+    /// <summary>The fields that outlast the pruning of a thing, because the file is too old to know them.</summary>
+    public virtual IEnumerable<string> ListKeptFields(Thing thing) => [];
+
     /// <summary>Judges the removal of a thing, and takes it out of the draft.</summary>
     /// <param name="thing">The thing.</param>
     /// <param name="errors">Takes the errors.</param>

@@ -57,7 +57,7 @@ internal static class CoverageEndpoints
         string[] accepted = [.. answers.Where(answer => answer.Value).Select(answer => answer.Key)];
         if (answers.Count is 0 || (body.Value.Offers is null && accepted.Length is 0 && !coverage.IsOpen))
         {
-            notice.NothingChanged("Nothing waits for an answer.");
+            notice.NothingChanged("There is no open offer to answer.");
             return TypedResults.Ok(await View(fleet, book, grains));
         }
 
@@ -145,7 +145,8 @@ internal static class CoverageEndpoints
             var skipped = named.Keys.Except(coverage.Offers.Select(offer => offer.Name)).ToArray();
             if (skipped.Length > 0)
             {
-                notice.Say($"Not on offer, because it is already set or doesn't apply here: {string.Join(", ", skipped)}.");
+                notice.Say($"These offers don't apply here, or were decided earlier: {string.Join(", ", skipped)}. To change such a "
+                    + "setting, edit the protection, schedule or guest settings.");
             }
 
             return named.ExceptBy(skipped, answer => answer.Key).ToDictionary();

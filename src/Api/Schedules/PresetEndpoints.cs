@@ -31,19 +31,18 @@ internal static class PresetEndpoints
     {
         var book = await grains.Book().Get();
         var request = body.Value;
-
-        // A schedule that is added later must fit the weekly one, which stays as it is.
-        if (request.When is null && book.Find(Setup.Guests) is { } guests && who.Sees(guests)
-            && FindWeeklyStart(guests.When, Zones.FindStored(guests.TimeZone), clock.GetUtcNow()) is not null)
-        {
-            request = request with { When = Recurrence.Portable(guests.When), TimeZone = request.TimeZone ?? guests.TimeZone };
-        }
-
         var errors = new Dictionary<string, string[]>();
         var setup = ReadSetup(request, Setup.Recommended.ExcludeDeclined(book), errors, clock);
         if (errors.Count > 0)
         {
             return Problems.Invalid(errors);
+        }
+
+        // A schedule that is added later must fit the weekly one, which stays as it is.
+        if (book.Find(Setup.Guests) is { } guests && who.Sees(guests)
+            && FindWeeklyStart(guests.When, Zones.FindStored(guests.TimeZone), clock.GetUtcNow()) is { } start)
+        {
+            setup = setup.StartAt(start, guests.TimeZone);
         }
 
         var plan = new SetupPlan(setup, book, await grains.GetGrain<IGroupsGrain>(0).All(), who, grains, sources, clock);
@@ -148,6 +147,8 @@ internal static class PresetEndpoints
 
     private static Setup ReadSetup(SetupRequest request, Setup usual, Dictionary<string, string[]> errors, TimeProvider clock)
     {
+        errors.Check(
+            "reboot_guests", request.RebootGuests is not true || request.Schedules is not false, "It needs the schedules. Leave it out.");
         var zone = errors.ReadZone(request.TimeZone, clock, null);
         var setup = usual with
         {
@@ -173,7 +174,7 @@ internal static class PresetEndpoints
             return setup;
         }
 
-        return setup with { TimeZone = zone.Id, Day = start.DayOfWeek, Time = TimeOnly.FromTimeSpan(start.TimeOfDay) };
+        return setup.StartAt(start, zone.Id);
     }
 
     // Null unless it starts once a week. The change to summer time can delay one start, so this takes the earliest time of day.
@@ -193,9 +194,10 @@ internal static class PresetEndpoints
     // A second schedule for the same work would reach the machines that the owner's own one leaves out.
     private static string? ExplainConflict(ScheduleSpec spec, ScheduleBook book, Requester who)
     {
-        if (book.Find(spec.Name!) is not null)
+        if (book.Find(spec.Name!) is { } existing)
         {
-            return $"The schedule {spec.Name} already exists, and stays as it is.";
+            var state = !existing.Enabled && who.Sees(existing) ? " but is disabled" : null;
+            return $"The schedule {spec.Name} already exists{state}, and keeps its time and options. Edit it to change them.";
         }
 
         var repeating = book.Schedules.Where(schedule => OneTime.Parse(schedule.When) is null && !schedule.IsExploitedOnly);
@@ -205,6 +207,6 @@ internal static class PresetEndpoints
         }
 
         var advice = own.Enabled ? null : " That schedule is disabled, so enable or delete it.";
-        return $"The schedule {spec.Name} is not created, because you already have {own.Name} for that kind of work.{advice}";
+        return $"The schedule {spec.Name} is not created, because it could overlap with your schedule '{own.Name}'.{advice}";
     }
 }

@@ -44,6 +44,9 @@ internal sealed record Setup
 
     public static bool CreatesSchedule(string name) => name is Guests or Nodes or Reboots or Coverage.NightlyName;
 
+    public Setup StartAt(DateTimeOffset local, string zone) =>
+        this with { Day = local.DayOfWeek, Time = TimeOnly.FromTimeSpan(local.TimeOfDay), TimeZone = zone };
+
     /// <summary>Leaves out the parts that the owner has declined as offers.</summary>
     public Setup ExcludeDeclined(ScheduleBook book) => this with
     {
@@ -82,7 +85,7 @@ internal sealed record Setup
             var server = RebootServer ? "including" : "except";
             yield return (
                 RebootServer ? reboots.TurnOn(ScheduleSwitch.RebootServer) : reboots,
-                $"Guests that still use outdated libraries are rebooted {reboots.When}, {server} the server's own.");
+                $"Guests that still use outdated libraries are rebooted {reboots.When}, {server} the one that runs NannyOrleans.");
         }
     }
 

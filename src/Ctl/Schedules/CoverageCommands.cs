@@ -13,7 +13,7 @@ internal static class CoverageCommands
 
     private static readonly Argument<string[]> Names = CommandLine.WithoutOptions(new("OFFER")
     {
-        Description = "The offers, as show lists them. Without a name: the open offers for VMs, images, helper scripts, the server's "
+        Description = "Names from nannyctl coverage. Without a name: the open offers for VMs, images, helper scripts, the server's "
             + "reboot, reverts, old kernels and nightly updates.",
         Arity = ArgumentArity.ZeroOrMore,
     });

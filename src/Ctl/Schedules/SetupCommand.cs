@@ -12,7 +12,7 @@ internal static class SetupCommand
     public static Command Build()
     {
         var fields = new BodyOptions();
-        fields.Text("--time-zone", "Such as Europe/Berlin; the server's without it.", "ZONE", nameof(SetupRequest.TimeZone));
+        fields.Text("--time-zone", "Such as Europe/Berlin. The default is the server's.", "ZONE", nameof(SetupRequest.TimeZone));
         fields.Text("--when", "The guests' weekly update, such as 'Sunday 03:00'. The other times follow from it.",
             "WHEN", nameof(SetupRequest.When));
         fields.Flag("--reboot-guests", "After the weekly update, reboot the guests that still use outdated libraries.",

@@ -29,7 +29,8 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
     public async Task The_setup_leaves_no_feature_to_offer_and_its_export_recreates_it()
     {
         await fleet.Ctl("setup", "--yes", "--when", "sat 23:30", "--time-zone", "Asia/Tokyo");
-        await fleet.Ctl("setup", "--yes", "--reboot-guests");
+        await fleet.Ctl("setup", "--yes", "--reboot-guests", "--time-zone", "Europe/Berlin");
+        Assert.DoesNotContain("Berlin", await Export("schedules"));
 
         Assert.Equal(
             [
@@ -74,7 +75,7 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         var setup = Read<SetupView>(await fleet.Add("presets/recommended", "{}"));
 
         Assert.Equal(["hosts", "mine"], (await Export())["schedules"]!.AsArray().Select(spec => $"{spec!["name"]}"));
-        Assert.Equal(2, setup.Kept.Count(sentence => sentence.Contains("you already have mine", StringComparison.Ordinal)));
+        Assert.Equal(2, setup.Kept.Count(sentence => sentence.Contains("your schedule 'mine'", StringComparison.Ordinal)));
     }
 
     [Fact]
