@@ -471,8 +471,8 @@ turn_protection_on() {
     state=$(ask_server /api/protections --header "@$work/token")
     if [[ $state != *'"scope":"default"'* ]]; then
         say "Turning on snapshots before updates"
-        ask_server /api/protections/default --header "@$work/token" --request PUT --header 'Content-Type: application/json' \
-            --data '{"method":"snapshot-or-backup","revert":true}' >/dev/null
+        ask_server /api/presets/recommended --header "@$work/token" --header 'Content-Type: application/json' \
+            --data '{"schedules":false}' >/dev/null
     fi
     mark protected
 }

@@ -116,7 +116,7 @@ public sealed class SetupScriptTests : IDisposable
 
         Assert.Matches(
             @"(?s)pct create 117 local:vztmpl/debian-13.*pct start 117.*signed-by.* https://packages.example/repo a2V5 "
-            + @".*""snapshot-or-backup"",""revert"":true.*/api/protections/default.*user_code=OWN-CODE",
+            + @".*""schedules"":false.*/api/presets/recommended.*user_code=OWN-CODE",
             Calls);
         Assert.Contains(
             $"install.sh --server https://192.0.2.7:8443 --key {Key} --authority {authority} --watch-only --update-commands --all-nodes "
@@ -222,7 +222,7 @@ public sealed class SetupScriptTests : IDisposable
         Put("pve2-is-off");
 
         Assert.Matches("(?s)Password: +first-one.*Not all hosts are connected", await Ends(1));
-        Assert.Matches("(?s)pct start 117.*apt_get.*protections/default.*user_code=OWN-CODE", Calls);
+        Assert.Matches("(?s)pct start 117.*apt_get.*presets/recommended.*user_code=OWN-CODE", Calls);
         Assert.DoesNotContain("pct create", Calls);
 
         File.Delete(directory.PathOf("pve2-is-off"));
@@ -252,7 +252,7 @@ public sealed class SetupScriptTests : IDisposable
     {
         Put("protections", """[{"scope":"default","protection":{"method":"none"}}]""");
         await Ends(0);
-        Assert.DoesNotContain("protections/default", Calls);
+        Assert.DoesNotContain("presets/recommended", Calls);
     }
 
     [Fact]
