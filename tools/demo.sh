@@ -48,6 +48,7 @@ demo_command() {
     demo_agents
     say "Topology, as the server sees it"
     ask '/api/topology?format=text'
+    demo_setup
     demo_patch
     demo_campaign
     demo_application
@@ -163,6 +164,18 @@ demo_complete() {
         ask /api/agents | jq -e '[.[] | select(.proxmox_type == "lxc" and .status == "running" and .os != null and .problem == null)] | length == 6' >/dev/null
 }
 
+demo_setup() {
+    say "The recommended setup"
+    # Three and a half days from now, so that no schedule starts while the demo runs its own updates.
+    demo_ctl setup --time-zone UTC --when "$(LC_ALL=C date -u -d '+84 hours' '+%A %H:00')" --yes >"$demo/setup.log"
+    echo "Schedules: $(ask /api/schedules | jq -er 'map(.name) | join(", ")')"
+    echo "Protection: $(ask /api/protections/default | jq -ec '.spec | {method, revert}')"
+    # Otherwise each node would wait two minutes for the second health check of the one before.
+    demo_ctl protection set default --look-again 1 >/dev/null
+}
+
+demo_ctl() { NANNY_URL=$url NANNY_TOKEN=$token "${ctl[@]}" "$@"; }
+
 demo_patch() {
     local excluded=lab-web planned before after reader=lxc-attach
     [[ -d $demo/lab/lxc/100 ]] || reader="pct exec, since the guests are simulated,"
@@ -189,9 +202,7 @@ demo_campaign() {
     say "A rolling campaign over the three hosts: containers, host, drain, reboot, guests home; then the next"
     local cluster
     cluster=$(ask /api/clusters | jq -er '.[0].id')
-    # By default, the next node waits two minutes for the second health check of the one before.
-    ask /api/protections/default --request PUT --header 'Content-Type: application/json' --data '{"look_again_seconds": 1}' >/dev/null
-    NANNY_URL=$url NANNY_TOKEN=$token "${ctl[@]}" campaign start "$cluster" --mode apply --guests all --settle-seconds 1 ||
+    demo_ctl campaign start "$cluster" --mode apply --guests all --settle-seconds 1 ||
         stop "The campaign did not complete. What happened: $(ask "/api/clusters/$cluster/campaigns" | jq -c '.[0]')"
     say "The lab's referee, who counted the votes all the while and knows nothing of the campaign"
     "${lab[@]}" referee --dir "$demo/lab" || stop "The cluster lost quorum."
@@ -225,7 +236,7 @@ END
 demo_status() {
     say "What the first page says now"
     wait_for 120 "all machines to be checked" demo_checked
-    NANNY_URL=$url NANNY_TOKEN=$token "${ctl[@]}" status
+    demo_ctl status
 }
 
 demo_checked() { ask /api/summary | jq -e '.patches.unknown == 0 and .tally.applications.unknown == 0' >/dev/null; }
