@@ -86,7 +86,7 @@ public sealed class FirstRunTests
         Assert.Equal(204, (await admin.Send("DELETE", "/api/advisories/feeds")).Status);
         await tab.Visit("/");
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "State of the fleet" })).ToBeVisibleAsync();
-        await Expect(page.GetByText("Vulnerabilities are not checked on 5 machines: advisories are off.")).ToBeVisibleAsync();
+        await Expect(page.GetByText("Vulnerabilities are not checked on 4 machines: advisories are off.")).ToBeVisibleAsync();
 
         // A later offer is one row below the headline, and accepting it leaves the declined one off.
         (await admin.PostLikeCurl("/api/schedules", """{"name":"more","action":"campaign","when":"third Friday 03:00"}""")).Is(201);

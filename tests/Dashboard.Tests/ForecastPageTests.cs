@@ -14,6 +14,7 @@ public sealed class ForecastPageTests(Installation installation, ProtectionLab l
     public async Task Pages_name_a_guest_without_snapshots_and_their_buttons_lead_to_the_cure()
     {
         Installation.Need();
+        await lab.Server.ChangeProtection("""{"method":"snapshot"}""");
         var onDir = await lab.Guest("local", breaks: null);
         // Only the update itself finds out that a pool's metadata is full.
         var onFull = await lab.Guest("worn", breaks: null);

@@ -15,7 +15,7 @@ namespace NannyOrleans.Dashboard.Tests;
 public sealed class Installation : IAsyncLifetime
 {
     private readonly DataDirectory directory = new();
-    private readonly Cluster cluster = new();
+    private readonly Cluster cluster = new() { IsSetUp = false }; // its pages show the checklist, and turn protection on
     private readonly ConcurrentDictionary<Person, Cookie[]> signedIn = [];
     private RunningProgram? machine;
     private Chromium? chromium;

@@ -50,7 +50,6 @@ public sealed class CampaignHarmTests
         Cluster.NeedContainers();
         await using var lab = await CampaignLab.Up(Three, Plan, containers: 1);
         await lab.Lab.InHost("pve1", Hook);
-        await lab.Server.Send(HttpMethod.Put, "/api/protections/default", new JsonObject { ["revert"] = true });
         var boots = await lab.Boots();
 
         var halted = await AssertHasHalted(lab, await lab.Start(CreateOrder()));

@@ -215,11 +215,7 @@ internal sealed class CampaignLab(DataDirectory directory, LabCluster lab, Serve
     }
 
     /// <summary>By default, each node waits two minutes for its second health check.</summary>
-    public async Task HurrySecondHealthChecks()
-    {
-        var (status, _) = await Server.Send(HttpMethod.Put, "/api/protections/default", new JsonObject { ["look_again_seconds"] = 1 });
-        Assert.InRange(status, 200, 201);
-    }
+    public Task HurrySecondHealthChecks() => Server.ChangeProtection("""{"look_again_seconds":1}""");
 
     public async Task<Dictionary<string, string>> Boots()
     {

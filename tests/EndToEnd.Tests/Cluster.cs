@@ -7,6 +7,9 @@ public sealed class Cluster : IAsyncLifetime
 {
     private readonly DataDirectory directory = new();
 
+    /// <summary>False to start without the recommended setup.</summary>
+    internal bool IsSetUp { get; init; } = true;
+
     internal Server Server { get; private set; } = null!;
 
     internal LabCluster Lab { get; private set; } = null!;
@@ -23,7 +26,7 @@ public sealed class Cluster : IAsyncLifetime
 
         Lab = new(directory.PathOf("lab"));
         await Lab.Verb("up");
-        Server = await Server.Start(directory.PathOf("data"));
+        Server = await (IsSetUp ? Server.Start(directory.PathOf("data")) : Server.StartWithoutSetup(directory.PathOf("data")));
         Link = new(Server.Url);
         string[] hosts = ["pve1", "pve2", "pve3"];
         await Task.WhenAll(hosts.Select(host => Lab.Register(host, Server, host is "pve2" ? Link.Url : Server.Url))); // each asks every few seconds whether it was approved

@@ -23,6 +23,7 @@ public sealed class FamilyBatchTests(GuestLab lab)
             ["agent_ids"] = new JsonArray([.. GuestLab.Batch.Keys.Select(vmid => JsonValue.Create($"lxc-{vmid}"))]),
             ["mode"] = "apply",
             ["exclusions"] = new JsonArray("lab-tls"),
+            ["protection"] = Server.CreateNoProtection(), // a task that only makes its backup would count as running too
         });
         Assert.True(status is 202, $"{status}: {started}");
         var path = $"/api/patches/batches/{started["id"]}";

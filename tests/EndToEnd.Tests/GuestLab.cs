@@ -58,8 +58,12 @@ public sealed class GuestLab : IAsyncLifetime
         usual: new Dictionary<int, string> { [140] = "apt" },
         whenLong: new Dictionary<int, string> { [140] = "apt", [141] = "dnf", [142] = "zypper", [143] = "pacman" });
 
+    /// <summary>Like those, but updated with the recommended protection.</summary>
+    internal const int StubbornWithReverts = 144;
+
     private static readonly string[] OthersThatRun =
     [
+        $"guest {StubbornWithReverts} lxc pve2 on stubborn-with-reverts",
         $"guest {Rebooted} lxc pve2 on rebooted",
         $"guest {Cancelled} lxc pve2 on cancelled",
         $"guest {Locked} lxc pve2 on locked",

@@ -33,7 +33,7 @@ public sealed class HostTroubleTests(Cluster cluster)
         Cluster.NeedContainers();
         await cluster.Lab.Verb("reset");
         await cluster.Lab.Inside(105, "sh", "-c", "echo 60 > /etc/lab-slow.seconds");
-        var id = await cluster.Server.StartPatch("lxc-105", "apply");
+        var id = await cluster.Server.StartUnprotected("lxc-105");
         await cluster.Server.Until(
             () => cluster.Lab.Inside(105, "dpkg-query", "-W", "-f", "${db:Status-Status}", "lab-slow"), status => status is "half-configured", "lab-slow to be half installed");
 

@@ -53,7 +53,8 @@ public sealed class KillTests(Cluster cluster)
         Assert.Equal(0, (int?)operation["exit_code"]);
         Assert.Contains("the last line", (string?)operation["stderr"]);
         Assert.Equal($"{package.New} installed", await package.Version());
-        Assert.Equal((1, 1, 1, 1), (await package.ScriptRuns(), await package.Runs("preinst"), await package.Runs("postinst"), await package.Upgrades()));
+        Assert.Equal(2, await package.ScriptRuns()); // the download before the backup, and the installation
+        Assert.Equal((1, 1, 1), (await package.Runs("preinst"), await package.Runs("postinst"), await package.Upgrades()));
         await Waiting.Until(() => Task.FromResult(Journal(id, "reported")), isThere => isThere, "the agent to know that the server has the result");
     }
 

@@ -107,7 +107,9 @@ public sealed class OwnAgentTests(Cluster cluster)
 
     private async Task Patch(SystemdMachine machine, string id, string mode)
     {
-        var operation = await machine.WithJournal(cluster.Server.PatchToEnd(id, mode));
+        // The machine shares the test's network, so health checks would miss the ports that other tests close.
+        var task = await (mode is "apply" ? cluster.Server.StartUnprotected(id) : cluster.Server.StartPatch(id, mode));
+        var operation = await machine.WithJournal(cluster.Server.Operation(task, "succeeded", "failed", "interrupted"));
         Assert.True((string?)operation["status"] is "succeeded", operation.ToJsonString());
     }
 

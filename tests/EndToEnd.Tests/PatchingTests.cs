@@ -36,7 +36,7 @@ public sealed class PatchingTests(Cluster cluster)
     {
         Cluster.NeedContainers();
         await cluster.Lab.OnHost("pve1", "pct", "stop", "101");
-        var operation = await cluster.Server.PatchToEnd("lxc-101", "apply");
+        var operation = await cluster.Server.Operation(await cluster.Server.StartUnprotected("lxc-101"), "succeeded", "failed");
         Assert.Equal("failed", (string?)operation["status"]);
         Assert.Equal("container-not-running", (string?)operation["failure"]!["code"]);
         Assert.Equal("container not running", (string?)operation["failure"]!["message"]);

@@ -32,7 +32,19 @@ internal sealed class Server : IAsyncDisposable
     /// <summary>All it has said so far.</summary>
     public IReadOnlyList<string> Said => process.Program.Lines;
 
-    public static Task<Server> Start(string data, params (string, string)[] settings) =>
+    /// <summary>
+    /// Starts a server with the recommended setup. Its schedules are left out, because the real clock would open their windows in the
+    /// middle of a test.
+    /// </summary>
+    public static async Task<Server> Start(string data, params (string, string)[] settings)
+    {
+        var server = await StartWithoutSetup(data, settings);
+        var (status, body) = await server.Send(HttpMethod.Post, "/api/presets/recommended", new JsonObject { ["schedules"] = false });
+        Assert.True(status is 200, $"{status}: {body}");
+        return server;
+    }
+
+    public static Task<Server> StartWithoutSetup(string data, params (string, string)[] settings) =>
         StartProgram(BuiltProgram.Of("Api"), data, settings);
 
     /// <summary>Starts another build's server. A restart is always of this build's.</summary>
@@ -92,6 +104,19 @@ internal sealed class Server : IAsyncDisposable
         return ((int)answer.StatusCode, text.Length is 0 ? null : JsonNode.Parse(text));
     }
 
+    /// <summary>Changes some fields of the default protection, and keeps the rest of the recommended one.</summary>
+    public async Task ChangeProtection(string json)
+    {
+        var protection = (await Get("/api/protections/default"))["spec"]!;
+        foreach (var (field, value) in JsonNode.Parse(json)!.AsObject())
+        {
+            protection[field] = value?.DeepClone();
+        }
+
+        var (status, body) = await Send(HttpMethod.Put, "/api/protections/default", protection);
+        Assert.True(status < 300, $"{status}: {body}");
+    }
+
     public Task<(int Status, JsonNode Body)> Patch(string agent, string mode, params string[] exclusions) => Patch(
         new() { ["agent_id"] = agent, ["mode"] = mode, ["exclusions"] = new JsonArray([.. exclusions.Select(name => JsonValue.Create(name))]) });
 
@@ -113,6 +138,18 @@ internal sealed class Server : IAsyncDisposable
 
     /// <summary>The same with a body of one's own.</summary>
     public Task<string> StartPatch(JsonObject body) => Started(Patch(body));
+
+    /// <summary>Starts an installation without health checks or repairs, for a test of how the package manager itself ends.</summary>
+    public Task<string> StartUnprotected(string agent, string? exclusion = null, int? timeoutSeconds = null) => StartPatch(new()
+    {
+        ["agent_id"] = agent,
+        ["mode"] = "apply",
+        ["exclusions"] = exclusion is null ? [] : new JsonArray(exclusion),
+        ["timeout_seconds"] = timeoutSeconds,
+        ["protection"] = CreateNoProtection(),
+    });
+
+    public static JsonObject CreateNoProtection() => new() { ["method"] = "none", ["revert"] = false };
 
     /// <summary>The operation once it is in one of these states.</summary>
     public Task<JsonNode> Operation(string id, params string[] states) => Until(

@@ -32,7 +32,7 @@ public sealed class SystemdTests(Cluster cluster)
         var written = await machine.Try($"nsenter -t {first.Trim()} -m sh -c 'touch /var/lib/nannyagent/may && rm /var/lib/nannyagent/may; for d in /usr /boot /etc /root /srv /var/lib/dpkg; do touch $d/may-not && echo $d; done'");
         Assert.Equal(6, written.Split("Read-only file system").Length - 1);
 
-        var id = await cluster.Server.StartPatch((string)rows.AsArray()[0]!["id"]!, "apply");
+        var id = await cluster.Server.StartUnprotected((string)rows.AsArray()[0]!["id"]!);
         await machine.WithJournal(cluster.Server.Until(() => machine.Try("ls /run/there"), there => there is "/run/there\n", "the package to be configured"));
 
         // Killed, started again, its unit read anew: the job is not the agent's child.

@@ -18,7 +18,7 @@ public sealed class WrongInputTests(Cluster cluster)
             """echo '{"operation_id":"1","status":"completed","error":null,"packages_to_upgrade":[],"packages_upgraded":["lab-web"],"total_count":0,"exit_code":0}'; exit 1""");
 
         var before = (await cluster.Lab.Versions(Guest))["lab-web"]; // others may have patched it by now
-        var operation = await cluster.Server.PatchToEnd($"lxc-{Guest}", "apply", "lab-*");
+        var operation = await InstallUnprotected();
         AssertFailed(operation);
         Assert.DoesNotContain("lab-web", operation["packages_upgraded"]?.ToJsonString() ?? string.Empty);
         Assert.NotEqual(0, (int?)operation["exit_code"]);
@@ -32,7 +32,7 @@ public sealed class WrongInputTests(Cluster cluster)
         Cluster.NeedContainers();
         await using var package = new HeldPackage(cluster.Lab, Guest, "3.2");
         await package.Serve(string.Empty, "unpack");
-        var id = await cluster.Server.StartPatch($"lxc-{Guest}", "apply", "lab-*");
+        var id = await cluster.Server.StartUnprotected($"lxc-{Guest}", "lab-*");
         await package.Reached("unpack");
         var beside = await cluster.Server.StartPatch($"lxc-{Neighbour}", "dry-run");
         await cluster.Lab.OnHost("pve2", "pct", "stop", $"{Guest}");
@@ -74,8 +74,7 @@ public sealed class WrongInputTests(Cluster cluster)
         Cluster.NeedContainers();
         await using var package = new HeldPackage(cluster.Lab, Guest, "3.3");
         await package.Serve("echo $$ >/srv/held/hangs; trap '' TERM HUP INT; while :; do sleep 1000; done");
-        var id = await cluster.Server.StartPatch(
-            new() { ["agent_id"] = $"lxc-{Guest}", ["mode"] = "apply", ["exclusions"] = new JsonArray("lab-*"), ["timeout_seconds"] = 15 });
+        var id = await cluster.Server.StartUnprotected($"lxc-{Guest}", "lab-*", timeoutSeconds: 15);
         var operation = await cluster.Server.Operation(id, "succeeded", "failed", "interrupted");
         AssertFailed(operation);
         Assert.Equal("timeout", (string?)operation["failure"]!["code"]);
@@ -96,13 +95,13 @@ public sealed class WrongInputTests(Cluster cluster)
         await cluster.Lab.Inside(Guest, "mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", Small);
         try
         {
-            var full = await cluster.Server.PatchToEnd($"lxc-{Guest}", "apply", "lab-*");
+            var full = await InstallUnprotected();
             AssertFailed(full);
             Assert.Contains("No space left on device", full.ToJsonString());
             Assert.Equal("3.4 half-configured", await package.Version());
 
             await cluster.Lab.Inside(Guest, "mount", "-t", "tmpfs", "-o", "remount,size=8m", "tmpfs", Small);
-            var repaired = await cluster.Server.PatchToEnd($"lxc-{Guest}", "apply", "lab-*");
+            var repaired = await InstallUnprotected();
             Assert.True((string?)repaired["status"] is "succeeded", repaired.ToJsonString());
             Assert.Equal("3.4 installed", await package.Version());
             Assert.Contains("dpkg had been interrupted and was repaired first", repaired.ToJsonString());
@@ -128,6 +127,9 @@ public sealed class WrongInputTests(Cluster cluster)
         Assert.Contains("the last line", said);
         Assert.InRange(said.Length, 1, 2_000_000);
     }
+
+    private async Task<JsonNode> InstallUnprotected() => await cluster.Server.Operation(
+        await cluster.Server.StartUnprotected($"lxc-{Guest}", "lab-*"), "succeeded", "failed", "interrupted");
 
     private async Task<string> Operations() => (await cluster.Server.Get("/api/patches")).ToJsonString();
 

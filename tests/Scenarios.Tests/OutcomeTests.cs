@@ -33,6 +33,7 @@ public sealed class OutcomeTests : IAsyncLifetime
     failed              | stops   | halts    | 1 updated, 1 failed, 1 skipped       | no-space           | ring-stopped   | Failed
     worse               | stops   | halts    | 1 updated, 1 became unhealthy, 1 skipped | probe-failed       | ring-stopped   | Worse
     rolled back         | stops   | halts    | 1 updated, 1 failed, 1 skipped       | rolled-back        | not-tested-yet | RolledBack
+    reverted            | stops   | halts    | 1 updated, 1 failed, 1 skipped       | reverted           | not-tested-yet | RolledBack
     rolled back by hand | stops   | halts    | 1 updated, 1 rolled back, 1 skipped  |                    | not-tested-yet | RolledBack
     accepted            | stops   | goes on  | 2 updated, 1 skipped                 |                    | installs       | Accepted
     plan changed        | stops   | halts    | 1 updated, 2 skipped                 | plan-changed       | installs       | PlanChanged
@@ -268,6 +269,14 @@ public sealed class OutcomeTests : IAsyncLifetime
         {
             hasShop = job is not PatchGuest;
             evidence = evidence with { Failed = Dead, Watched = null, RolledBack = job is PatchGuest };
+        }
+
+        if (outcome is "reverted")
+        {
+            hasShop = false;
+            var repair = new RepairReport([], [new("shop", "1", "0", IsHeld: true)]) { IsHealthy = true };
+            evidence = evidence with { Failed = Dead, Watched = null, Repair = repair };
+            done = done with { Outcome = JobOutcome.Failed, Code = JobCode.Reverted };
         }
 
         return done with { Evidence = evidence };

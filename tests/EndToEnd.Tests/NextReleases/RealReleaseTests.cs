@@ -88,7 +88,7 @@ public sealed class RealReleaseTests(ITestOutputHelper output) : IAsyncLifetime
         Cluster.NeedContainers();
 
         // Real services need some seconds after a start.
-        await lab.Put("default", """{"method":"snapshot","tries":6}""");
+        await lab.Server.ChangeProtection("""{"tries":6,"settle_seconds":null}""");
         return await OldContainer.Start(lab, Vmid, prepare);
     }
 

@@ -60,7 +60,6 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     public async Task A_new_image_is_found_without_a_pull_and_installed_and_an_unhealthy_one_is_reverted_and_held()
     {
         await Begin(0, Shop, "docker compose up -d");
-        await lab.Put($"{vmid}", """{"revert":true}""");
         var good = await Push("two", "echo kept >/data/orders");
         await Shell(": >/var/log/registry.log");
         await Run("dry-run", null);
@@ -94,7 +93,6 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     public async Task An_unhealthy_image_that_has_written_data_is_neither_reverted_nor_rolled_back()
     {
         await Begin(8, Shop, "docker compose up -d");
-        await lab.Put($"{vmid}", """{"revert":true}""");
         await Push("bad", "echo migrated >/data/orders");
 
         var message = $"{(await Run("apply", "probe-failed"))["failure"]!["message"]}";
@@ -183,6 +181,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await Begin(3, """services: {web: {image: "127.0.0.1:5000/shop:1", network_mode: none, restart: always}}""",
             "docker compose up -d");
         await Push("two", "sleep 1; exit 1");
+        await lab.TurnRevertsOff(vmid);
         await lab.LetFilesAge();
 
         await Run("apply", "rolled-back");
@@ -206,7 +205,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
                   echo "HTTP/1.1 $$s X"; busybox sleep 1']
             """;
         await Begin(6, Site, "docker compose up -d");
-        await lab.Put($"{vmid}", """{"tries":5}""");
+        await lab.Put($"{vmid}", """{"tries":5,"revert":false}""");
         await Push("two");
         await lab.LetFilesAge();
 
@@ -223,6 +222,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     {
         await Begin(4, Shop, "docker compose up -d");
         await lab.Break(vmid, BreakRunc);
+        await lab.TurnRevertsOff(vmid);
         await lab.LetFilesAge();
 
         var ended = await lab.Ends(lab.Start(vmid), "rolled-back");
@@ -313,7 +313,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         Assert.Equal("two\nkept", await Shell("docker exec shop-web-1 busybox cat /version /data/orders"));
     }
 
-    private Task AcceptDataLoss() => lab.Put($"{vmid}", """{"rollback":"with-data"}""");
+    private Task AcceptDataLoss() => lab.Put($"{vmid}", """{"rollback":"with-data","revert":false}""");
 
     private async Task IsListedAs(string state)
     {
@@ -385,7 +385,13 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     private JsonObject Order(string mode, params string[] exclusions)
     {
         var skipped = new JsonArray([.. exclusions.Select(name => JsonValue.Create(name))]);
-        return new() { ["agent_id"] = Id, ["mode"] = mode, ["source"] = "compose", ["exclusions"] = skipped };
+        var order = new JsonObject { ["agent_id"] = Id, ["mode"] = mode, ["source"] = "compose", ["exclusions"] = skipped };
+        if (machine is not null)
+        {
+            order["protection"] = Server.CreateNoProtection(); // its health checks would see the ports of other tests
+        }
+
+        return order;
     }
 
     private Task<JsonNode> AddSchedule(string name, string action) => lab.Send(HttpMethod.Post, "schedules", $$$"""

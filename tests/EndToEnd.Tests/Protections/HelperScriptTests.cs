@@ -53,7 +53,7 @@ public sealed class HelperScriptTests
         await lab.Register("pve1", server);
         lab.StartAgent("pve1");
         await server.Knows(hosts: 1, containers: 1);
-        await Put("protections/default", """{"tries":2,"settle_seconds":0,"keep_days":0,"rollback":"with-data"}""");
+        await server.ChangeProtection("""{"tries":2,"settle_seconds":0,"keep_days":0,"rollback":"with-data"}""");
 
         await NeedsBothPermissions();
         await EndsWithoutAnUpdate();

@@ -130,7 +130,7 @@ public sealed partial class InterruptedProtectionTests
         await InVm("printf %s \"$1\" >/step", Step);
         await lab.BreakVm(203);
         await lab.Send(HttpMethod.Put, "guest-settings/203", Around);
-        await lab.Put("203", """{"rollback":"with-data"}""");
+        await lab.Put("203", """{"rollback":"with-data","revert":false}""");
         await lab.Server.Client.PostAsync("/api/agents/203/discover", content: null);
         await lab.Server.Until(
             () => lab.Server.Send(HttpMethod.Post, "/api/patches", new JsonObject { ["agent_id"] = "203", ["mode"] = "dry-run" }),
@@ -166,7 +166,7 @@ public sealed partial class InterruptedProtectionTests
         await lab.Lab.Verb("vm", "204", "on");
         await lab.Server.PatchAgent("204", $$"""{"vm_agent":"{{row["id"]}}"}""");
         await lab.Send(HttpMethod.Put, "guest-settings/204", Around);
-        await lab.Put("204", """{"rollback":"with-data"}""");
+        await lab.Put("204", """{"rollback":"with-data","revert":false}""");
 
         var pause = lab.State("pause-204-snapshot-locked");
         await File.WriteAllTextAsync(pause, "");

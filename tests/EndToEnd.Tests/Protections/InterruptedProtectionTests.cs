@@ -7,7 +7,7 @@ public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
     private static readonly Row[] Table =
     [
         new("backup-locked", """{"method":"backup","storage":"nas"}""", Failure: null, Snapshots: 0),
-        new("update", "{}", "rolled-back", Snapshots: 1),
+        new("update", """{"revert":false}""", "rolled-back", Snapshots: 1), // a revert would run the held script again
         new("exec", "{}", "rolled-back", Snapshots: 1),
         new("rollback", "{}", "rolled-back", Snapshots: 1),
         new("rollback-locked", "{}", "rolled-back", Snapshots: 1),

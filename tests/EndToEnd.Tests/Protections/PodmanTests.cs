@@ -48,6 +48,7 @@ public sealed class PodmanTests(ProtectionLab lab) : IClassFixture<ProtectionLab
 
         await Shell("rm /usr/local/bin/podman; podman rm -f loose");
         var bad = await Shell("lab-image shop:1 bad");
+        await lab.TurnRevertsOff(Vmid);
         await lab.LetFilesAge();
         await Run("dry-run", null);
         await Run("apply", "rolled-back");

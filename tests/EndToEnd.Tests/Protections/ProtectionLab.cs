@@ -147,7 +147,14 @@ public sealed class ProtectionLab : IAsyncLifetime
         await Lab.Register("pve1", Server, more: $"custom_scripts: true\n{commands}");
         Lab.StartAgent("pve1");
         await Server.Knows(hosts: 1, containers: 0);
-        await Put("default", """{"method":"snapshot","tries":2,"settle_seconds":0}""");
+        if (Release is null)
+        {
+            await Server.ChangeProtection("""{"tries":2,"settle_seconds":0}""");
+        }
+        else
+        {
+            await Put("default", """{"method":"snapshot","tries":2,"settle_seconds":0}""");
+        }
     }
 
     internal async Task<int> Guest(string storage = "thin", string? breaks = "kill $(cat /run/web.pid)")
@@ -207,6 +214,9 @@ public sealed class ProtectionLab : IAsyncLifetime
     internal string State(string file) => directory.PathOf($"lab/state/{file}");
 
     internal Task Put(string scope, string json) => Send(HttpMethod.Put, $"protections/{scope}", json);
+
+    /// <summary>For a test of the rollback, whose fault a revert would repair first.</summary>
+    internal Task TurnRevertsOff(int vmid) => Put($"{vmid}", """{"revert":false}""");
 
     internal async Task<JsonNode> Send(HttpMethod method, string path, string json)
     {

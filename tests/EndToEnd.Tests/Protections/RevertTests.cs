@@ -9,7 +9,7 @@ public sealed class RevertTests(ProtectionLab lab)
     {
         var vmid = await lab.Guest(storage: "local", breaks: "false");
         await lab.OfferUpdate(vmid);
-        await lab.Put($"{vmid}", """{"need":"if-possible","revert":true}""");
+        await lab.Put($"{vmid}", """{"method":"snapshot","need":"if-possible"}""");
 
         await lab.Ends(lab.Start(vmid), "reverted");
 

@@ -38,6 +38,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     public async Task Broken_packages_are_rolled_back_while_HA_keeps_away()
     {
         var vmid = await lab.Guest(breaks: "false");
+        await lab.TurnRevertsOff(vmid);
         await lab.Lab.Verb("ha", "add", $"{vmid}");
         var (pause, resources) = (lab.State($"pause-{vmid}-rollback-locked"), $"{lab.Lab.RootOf("pve1")}/etc/pve/ha/resources.cfg");
         await File.WriteAllTextAsync(pause, "");
@@ -56,6 +57,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     {
         var vmid = await lab.Guest(breaks: null);
         await lab.Lab.Verb("conf", $"{vmid}", "mp0", $"thin:vm-{vmid}-disk-1,mp=/data,backup=0");
+        await lab.TurnRevertsOff(vmid);
         Assert.Contains("is saved", await lab.Ctl(
             "protection", "set", $"web-{vmid}", "--probe", "http://shop.invalid:8080/ workers 2", "--probe", "8080", "--probe", "9",
             "--probe", "run grep 8.0.32 /usr/share/lab-db/version"));
@@ -123,6 +125,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     public async Task A_stopped_container_is_rolled_back_and_stopped_again()
     {
         var vmid = await lab.Guest(breaks: "false");
+        await lab.TurnRevertsOff(vmid);
         await lab.Pct("stop", $"{vmid}");
         await lab.Ends(lab.Start(vmid), "container-not-running");
         await lab.Ends(
@@ -134,6 +137,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     public async Task Behind_a_newer_ZFS_snapshot_a_backup_is_offered_and_restored_beside_the_guest()
     {
         var vmid = await lab.Guest("zfs");
+        await lab.TurnRevertsOff(vmid);
         await lab.Lab.OnHost("pve1", "../bin/vzdump", $"{vmid}", "--storage", "nas");
         await lab.Pct("set", $"{vmid}", "--onboot", "1", "--hostname", "files", "--tags", "files");
         await lab.Lab.Inside(vmid, "touch", "/hold");
@@ -209,6 +213,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     {
         await Vm(201, """{"agentless_vm":true,"platform_family":"debian"}""");
         await lab.BreakVm(201);
+        await lab.TurnRevertsOff(201);
         await lab.Ends(lab.Start(201, """{"memory":true}"""), "rolled-back");
         Assert.Equal(LabCluster.Old, await lab.Lab.VmVersions(201));
         Assert.Contains("vmstate: ", lab.Conf(201));
@@ -247,6 +252,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         var row = await lab.Server.Until(() => lab.Server.Get("/api/agents/systemd-01"), one => one["os"] is not null, "its report");
         await Vm(202, $$"""{"vm_agent":"{{row["id"]}}"}""");
 
+        await lab.TurnRevertsOff(202);
         var pause = lab.State("pause-202-rollback-locked");
         await File.WriteAllTextAsync(pause, "");
         var id = lab.Start(202);

@@ -49,7 +49,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
     private async Task Play(params Func<int, Task>[] stories)
     {
         Cluster.NeedContainers();
-        await lab.Put("default", """{"method":"snapshot","tries":2,"keep_days":0,"look_again_seconds":0}""");
+        await lab.Server.ChangeProtection("""{"settle_seconds":null,"keep_days":0,"look_again_seconds":0}""");
         var faults = await Task.WhenAll(stories.Select(async (story, at) =>
         {
             var vmid = First + at;

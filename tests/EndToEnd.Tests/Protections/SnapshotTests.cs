@@ -12,6 +12,7 @@ public sealed class SnapshotTests(ProtectionLab lab)
     public async Task Without_its_snapshot_an_update_runs_only_if_that_is_allowed(string storage, string? mount, string reason)
     {
         var vmid = await lab.Guest(storage, breaks: null);
+        await lab.Put($"{vmid}", """{"method":"snapshot"}""");
         await (mount is null ? Task.CompletedTask : lab.Lab.Verb("conf", $"{vmid}", "mp0", mount));
         Assert.Equal(reason, $"{(await lab.Ends(lab.Start(vmid), "no-protection"))["failure"]!["message"]}");
         Assert.Equal(LabCluster.Old, await lab.Lab.Versions(vmid));
@@ -82,7 +83,7 @@ public sealed class SnapshotTests(ProtectionLab lab)
         var (ids, most) = (new List<string>(), 0);
         foreach (var vmid in guests)
         {
-            ids.Add(await lab.Start(vmid, """{"keep_days":0,"settle_seconds":2}"""));
+            ids.Add(await lab.Start(vmid, """{"method":"snapshot","keep_days":0,"settle_seconds":2}"""));
         }
 
         foreach (var id in ids)

@@ -14,6 +14,9 @@ internal enum UpdateEnd
 
     /// <summary>It has succeeded, and its second look has found the guest worse.</summary>
     ReportedLater = 8,
+
+    /// <summary>Its packages were reverted, and the guest works again.</summary>
+    Reverted = 16,
 }
 
 /// <summary>An update of a container with systemd.</summary>
@@ -97,6 +100,7 @@ internal static class UpdateTable
 
     private const UpdateEnd Good = UpdateEnd.Good;
     private const UpdateEnd RolledBack = UpdateEnd.RolledBack;
+    private const UpdateEnd Reverted = UpdateEnd.Reverted;
     private const UpdateEnd Reported = UpdateEnd.Reported;
 
     // On a busy machine the first probes may last until the service dies.
@@ -150,14 +154,14 @@ internal static class UpdateTable
 
     public static readonly TableUpdate[] Harmful =
     [
-        new("it fails at once", RolledBack, "shop; newer 'exit 1'"),
-        new("it dies after 1 s, again and again", RolledBack, @"shop 'Restart=always\nRestartSec=5'; newer 'alarm 1'"),
-        new("it dies after 3 s and is back at once", RolledBack, "shop Restart=always; newer 'alarm 3'"),
+        new("it fails at once", Reverted, "shop; newer 'exit 1'"),
+        new("it dies after 1 s, again and again", Reverted, @"shop 'Restart=always\nRestartSec=5'; newer 'alarm 1'"),
+        new("it dies after 3 s and is back at once", Reverted, "shop Restart=always; newer 'alarm 3'"),
         new("it dies after 15 s, again and again", Late, "shop Restart=on-failure; newer 'alarm 15'"),
         new("it dies once, after 15 s", Late, "shop; newer 'alarm 15'"),
         new("its package stops it", RolledBack, "shop; newer '' 'systemctl stop shop'"),
-        new("its package's script fails", RolledBack, "shop; newer '' 'exit 1'"),
-        new("it answers with 500", RolledBack, "shop; newer '$status = 500'")
+        new("its package's script fails", Reverted, "shop; newer '' 'exit 1'"),
+        new("it answers with 500", Reverted, "shop; newer '$status = 500'")
         {
             Protection = """{"probes":[{"url":"http://localhost:8080/"}]}""",
         },

@@ -29,7 +29,7 @@ public sealed class UpdateTableTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task No_good_update_is_rolled_back_and_no_bad_one_passes_or_loses_its_snapshot_in_the_next_night()
     {
         Cluster.NeedContainers();
-        await lab.Put("default", """{"method":"snapshot","tries":4,"look_again_seconds":25}""");
+        await lab.Server.ChangeProtection("""{"settle_seconds":null,"tries":4,"look_again_seconds":25}""");
         var rows = new string[All.Length];
         var faults = new ConcurrentQueue<string>();
         await Parallel.ForAsync(0, All.Length, new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (at, _) =>
@@ -80,6 +80,9 @@ public sealed class UpdateTableTests(ITestOutputHelper output) : IAsyncLifetime
             case "rolled-back":
                 Assert.Equal("[]", update["evidence"]!["still_failing"]!.ToJsonString());
                 return UpdateEnd.RolledBack;
+            case "reverted":
+                Assert.Equal(0, lab.Tasks("vzrollback", vmid));
+                return UpdateEnd.Reverted;
             case "probe-failed":
                 return UpdateEnd.Reported;
             case null:
@@ -97,7 +100,7 @@ public sealed class UpdateTableTests(ITestOutputHelper output) : IAsyncLifetime
     private async Task<string> SecondNight(TableUpdate update, int vmid, UpdateEnd end, JsonNode first)
     {
         var healthy = $"{first["evidence"]!["snapshot"]!["name"]}";
-        if (end is UpdateEnd.Good or UpdateEnd.RolledBack)
+        if (end is UpdateEnd.Good or UpdateEnd.RolledBack or UpdateEnd.Reverted)
         {
             await Inside(vmid, "update extra :");
             var second = await Scheduled(vmid);
