@@ -21,7 +21,18 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
 
     private Caller Admin => fleet.Admin;
 
-    public async ValueTask InitializeAsync() => await Apply("version: 3");
+    public async ValueTask InitializeAsync()
+    {
+        await Apply("version: 3");
+
+        // On a Tuesday morning, none of these schedules plans, downloads or runs by itself.
+        var now = fleet.Now.UtcDateTime;
+        if (now.DayOfWeek is not DayOfWeek.Tuesday || now.Hour is not 8)
+        {
+            var mornings = Enumerable.Range(1, 7).Select(days => now.Date.AddDays(days).AddHours(8).AddMinutes(1));
+            await fleet.SetClockTo(mornings.First(day => day.DayOfWeek is DayOfWeek.Tuesday));
+        }
+    }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

@@ -103,6 +103,9 @@ internal static class UpdateTable
     private const UpdateEnd Reverted = UpdateEnd.Reverted;
     private const UpdateEnd Reported = UpdateEnd.Reported;
 
+    // For the rows about the second health check, whose alert a later repair would end at any moment.
+    private const string NoRevert = """{"revert":false}""";
+
     // On a busy machine the first probes may last until the service dies.
     private const UpdateEnd Late = UpdateEnd.ReportedLater | UpdateEnd.RolledBack;
 
@@ -157,9 +160,9 @@ internal static class UpdateTable
         new("it fails at once", Reverted, "shop; newer 'exit 1'"),
         new("it dies after 1 s, again and again", Reverted, @"shop 'Restart=always\nRestartSec=5'; newer 'alarm 1'"),
         new("it dies after 3 s and is back at once", Reverted, "shop Restart=always; newer 'alarm 3'"),
-        new("it dies after 15 s, again and again", Late, "shop Restart=on-failure; newer 'alarm 15'"),
-        new("it dies once, after 15 s", Late, "shop; newer 'alarm 15'"),
-        new("its package stops it", RolledBack, "shop; newer '' 'systemctl stop shop'"),
+        new("it dies after 15 s, again and again", Late, "shop Restart=on-failure; newer 'alarm 15'") { Protection = NoRevert },
+        new("it dies once, after 15 s", Late, "shop; newer 'alarm 15'") { Protection = NoRevert },
+        new("its package stops it", Reverted, "shop; newer '' 'systemctl stop shop'"),
         new("its package's script fails", Reverted, "shop; newer '' 'exit 1'"),
         new("it answers with 500", Reverted, "shop; newer '$status = 500'")
         {
@@ -170,7 +173,7 @@ internal static class UpdateTable
             real nginx 80; systemctl restart nginx; await answers 81
             update site 'sed -i s/8080/8081/ /etc/nginx/conf.d/shop.conf; systemctl restart nginx'
             """),
-        new("its name server keeps its port and is silent", RolledBack, """
+        new("its name server keeps its port and is silent", Reverted, """
             bind='$u = IO::Socket::INET->new(LocalAddr => q(127.0.0.2:53), Proto => q(udp)) or die'
             shop '' "$bind"'; if (!fork) { while ($u->recv($q, 512)) { substr($q, 2, 2) = pack(q(n), 0x8400); $u->send($q) } exit }'
             await answers 8080; newer "$bind"
@@ -181,8 +184,8 @@ internal static class UpdateTable
             shop; update routing 'echo 0 >/proc/sys/net/ipv4/ip_forward'
             """),
         new("it hangs before it listens", Reported, "shop; newer sleep") { Protection = """{"tries":1}""" },
-        new("it fails where rollback is never", Reported, "shop; newer 'exit 1'") { Protection = """{"rollback":"never"}""" },
-        new("it fails beside a first-boot unit", RolledBack, """
+        new("it fails where repairs are off", Reported, "shop; newer 'exit 1'") { Protection = """{"rollback":"never","revert":false}""" },
+        new("it fails beside a first-boot unit", Reverted, """
             unit keys.service '[Unit]\nConditionPathExists=!/keys\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=touch /keys\n[Install]\nWantedBy=multi-user.target'
             systemctl -q enable --now keys; shop; newer 'exit 1'
             """),
