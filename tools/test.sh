@@ -246,7 +246,7 @@ run_row() {
 
 # Runs the tests of one project, built already. NAME.log says what came of each, and in a long run NAME.total how many there are.
 run_tests() {
-    local program=tests/${1%-*}.Tests/bin/Release/net10.0/NannyOrleans.${1%-*}.Tests files=$results/$1 chosen=() limit=1200
+    local program=tests/${1%-*}.Tests/bin/Release/net10.0/NannyOrleans.${1%-*}.Tests files=$results/$1 chosen=() limit=1800
     case $size in
         quick) chosen=(--filter-not-trait Size=Long Size=NotQuick) ;;
         usual) chosen=(--filter-not-trait Size=Long) ;;

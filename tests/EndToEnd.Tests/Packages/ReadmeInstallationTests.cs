@@ -173,7 +173,10 @@ public sealed class ReadmeInstallationTests : IDisposable
 
     private async Task AwaitAgent()
     {
-        await Waiting.Until(() => node.Try("sleep 2; nannyagent status"), said => Regex.IsMatch(said, "server: +connected"), "the agent");
+        // After a restore, the installer promises a few minutes.
+        await Waiting.Until(
+            () => node.Try("sleep 2; nannyagent status"), said => Regex.IsMatch(said, "server: +connected"), "the agent",
+            TimeSpan.FromMinutes(4));
         await Waiting.Until(() => Get("/api/agents"), machines => $"{machines}".Contains($"lxc-{ServerId}"), "the node's guests");
     }
 
