@@ -29,7 +29,10 @@ public sealed class GuestSettingsTests(SharedServer shared)
         var saved = (await Put(shared.Admin, Scope, """{"ask_forges":false}""")).Is(200);
         Assert.False(saved.Json.GetProperty("spec").GetProperty("ask_registries").GetBoolean());
 
-        var file = new { document = new { guest_settings = new[] { new { scope = "group:no-registries", ask_forges = false } } } };
+        var entries = new[] { new { scope = "group:no-registries", ask_forges = false } };
+        var older = new { document = new { guest_settings = entries } };
+        Assert.Contains("are kept: ask_registries", (await shared.Admin.PostJson("/api/config/plan", older)).Is(200).Body);
+        var file = new { document = new { version = 2, guest_settings = entries } };
         Assert.Contains("registries are asked again", (await shared.Admin.PostJson("/api/config/plan", file)).Is(200).Body);
         saved = (await Put(shared.Admin, Scope, """{"ask_forges":false,"ask_registries":null}""")).Is(200);
         Assert.False(saved.Json.GetProperty("spec").TryGetProperty("ask_registries", out _));
