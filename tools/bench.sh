@@ -10,12 +10,17 @@ bench_command() {
 
     guarded "$@"
     need_sdk
-    need_packages lxc mmdebstrap dpkg-dev clang zlib1g-dev
+    need_packages lxc nftables mmdebstrap dpkg-dev clang zlib1g-dev
     need_servers postgresql-15 haproxy
     if [[ " ${projects[*],,} " == *" bench/patch/"* ]]; then need_packages ansible-core linux-perf; fi
     if [[ " ${projects[*],,} " == *" bench/"@(dashboard|homelab)/* ]]; then need_packages chromium-headless-shell; fi
     if [[ " ${projects[*],,} " == *" bench/schedules/"* ]]; then need_packages libfaketime; fi
     if [[ " ${projects[*],,} " == *" bench/unattended/"* ]]; then need_packages libfaketime curl gpg gpg-agent iproute2 patchelf python3; fi
+    if [[ " ${projects[*],,} " == *" bench/applications/"* ]]; then
+        need_packages debian-archive-keyring gpg gpg-agent iproute2 python3
+        command -v npm >/dev/null || need_packages npm
+        command -v micromamba >/dev/null || stop "Install micromamba first: the applications benchmark downloads releases from conda-forge."
+    fi
     trap end_compiler EXIT
     # The benchmarks start these as programs; the exploration starts none, and failover those that it builds itself.
     if [[ ${projects[*],,} != bench/@(explore/explore|failover/failover).csproj ]]; then
@@ -27,7 +32,7 @@ bench_command() {
         build_agent
         await_bases
     fi
-    if [[ " ${projects[*],,} " == *" bench/unattended/"* ]]; then publish_built Ctl; fi
+    if [[ " ${projects[*],,} " == *" bench/"@(applications|unattended)/* ]]; then publish_built Ctl; fi
     if [[ " ${projects[*],,} " == *" bench/scale/"* ]]; then quiet_build build src/Silo; fi
     if [[ " ${projects[*],,} " == *" bench/chaos/"* ]]; then
         quiet_build build src/Silo

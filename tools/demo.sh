@@ -31,7 +31,7 @@ demo_command() {
         NANNY_GUARDED=yes exec .ci/guard.sh --keep "$demo" ./nanny demo "$@"
     fi
     demo_announce
-    if [[ $EUID -eq 0 ]]; then need_packages lxc mmdebstrap dpkg-dev gpg gpg-agent curl jq; fi
+    if [[ $EUID -eq 0 ]]; then need_packages lxc nftables mmdebstrap dpkg-dev gpg gpg-agent curl jq; fi
     local tool
     for tool in curl jq; do command -v "$tool" >/dev/null || stop "$tool is needed. On Debian: apt-get install $tool"; done
     trap end_compiler EXIT

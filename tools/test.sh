@@ -196,8 +196,8 @@ await() { while kill -0 "$1" 2>/dev/null; do sleep 0.5; done; }
 
 install_test_packages() {
     local packages=()
-    # mmdebstrap and busybox: the patch scripts' tests. clang and zlib1g-dev: native programs. lxc, dpkg-dev, gpg, gpg-agent: the lab.
-    if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then packages+=(mmdebstrap busybox lxc dpkg-dev gpg gpg-agent); fi
+    # mmdebstrap and busybox: the patch scripts' tests. clang and zlib1g-dev: native programs. The others are for the lab.
+    if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then packages+=(mmdebstrap busybox lxc nftables dpkg-dev gpg gpg-agent); fi
     if has Agent; then packages+=(dosfstools mtools); fi # they make and fill boot partitions
     if has EndToEnd && [[ $size == long ]]; then packages+=(patchelf python3); fi # the bad updates and the clients of the nights
     if has Demo; then packages+=(curl jq); fi

@@ -1,10 +1,16 @@
 using System.Diagnostics;
 
-// YearTests at full size: a year of 200 guests with 12 kills, and 10,000 guests that are due at once. "year" or "due" runs one of them.
+// YearTests at full size: a year of 200 guests with 12 kills, 20 nights of Debian's fixes on nodes, and 10,000 guests that are due at once.
+// "year", "nodes" or "due" runs one of them.
 var here = AppContext.BaseDirectory;
 var repository = here[..here.LastIndexOf("/bench/", StringComparison.Ordinal)];
 var figures = Path.GetTempFileName();
-var tests = new Dictionary<string, string> { ["year"] = "*.YearTests.Each_security*", ["due"] = "*.YearTests.Guests_that*" };
+var tests = new Dictionary<string, string>
+{
+    ["year"] = "*.YearTests.Each_security*",
+    ["nodes"] = "*.YearTests.Debians_fixes*",
+    ["due"] = "*.YearTests.Guests_that*",
+};
 var start = new ProcessStartInfo(
     $"{repository}/tests/Api.Tests/bin/Release/net10.0/NannyOrleans.Api.Tests",
     ["--filter-method", .. args is [var only] ? [tests[only]] : tests.Values.ToArray()]);

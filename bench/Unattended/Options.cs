@@ -16,7 +16,7 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
     public const string Usage = """
         Usage: ./nanny bench unattended [--seed NUMBER] [--weeks 6..52] [--with nannyorleans|unattended-upgrades|loop] [--clone DIR]
                ./nanny bench unattended --nights NUMBER [--seed NUMBER] [--parallel NUMBER] [--only hosts] [--keep DIR] [--clone DIR]
-                                        [--with nannyorleans|unattended-upgrades|loop] [--reboots yes|no]
+                                        [--with nannyorleans|unattended-upgrades|loop] [--reboots yes|no] [--jobs yes|no]
 
         Plays a homelab through a year, and judges it from outside. The default is seed 1, 52 weeks, with NannyOrleans.
         A shorter year has each kind of event too. --clone takes the built programs and the manual of another clone.
@@ -25,6 +25,7 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
         from --seed, so `--nights 1 --seed 7` replays night 7. --keep saves the logs of each night. Every fourth night also updates
         and reboots the node. With --only hosts, every night does that and nothing else. --reboots says whether guests that still use
         outdated libraries are rebooted. By default the rivals reboot them and NannyOrleans does not, as after its setup checklist.
+        --jobs no leaves out the owner's nightly jobs, whose downtime would distort a comparison of tools.
         """;
 
     /// <summary>How many nights to play; 0 for the year.</summary>
@@ -41,6 +42,8 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
 
     /// <summary>True when guests that still use outdated libraries are rebooted in a night.</summary>
     public bool RebootsGuests => ChosenReboots ?? With is not Nanny;
+
+    public bool HasOwnersJobs { get; private init; } = true;
 
     private bool? ChosenReboots { get; init; }
 
@@ -59,6 +62,7 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
                 ["--parallel", _] when number > 0 => options with { Parallel = number },
                 ["--only", "hosts"] => options with { HasOnlyHostUpdates = true },
                 ["--reboots", "yes" or "no"] => options with { ChosenReboots = pair[1] is "yes" },
+                ["--jobs", "yes" or "no"] => options with { HasOwnersJobs = pair[1] is "yes" },
                 ["--keep", var folder] => options with { Keep = Path.GetFullPath(folder) },
                 ["--with", Nanny or UnattendedUpgrades or ShellLoop] => options with { With = pair[1] },
                 ["--clone", var clone] => options with { Programs = new Programs(Path.GetFullPath(clone)) },
@@ -81,9 +85,11 @@ internal sealed record Programs(string Root)
 
     public static string Lab => $"{ThisClone}/artifacts/lab/nanny-lab";
 
-    public string Server => $"{Root}/artifacts/api/nanny-api";
+    public string Artifacts { get; init; } = $"{Root}/artifacts";
 
-    public string Agent => $"{Root}/artifacts/agent/nannyagent";
+    public string Server => $"{Artifacts}/api/nanny-api";
 
-    public string Ctl => $"{Root}/artifacts/ctl/nannyctl";
+    public string Agent => $"{Artifacts}/agent/nannyagent";
+
+    public string Ctl => $"{Artifacts}/ctl/nannyctl";
 }

@@ -2,8 +2,10 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Connection;
 using NannyOrleans.Agent.Drains;
+using NannyOrleans.Agent.Isolations;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Session;
+using NannyOrleans.Agent.Updates;
 using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Jobs;
 
@@ -23,5 +25,7 @@ namespace NannyOrleans.Agent;
 [JsonSerializable(typeof(ServerContact))]
 [JsonSerializable(typeof(TrackedBackup))]
 [JsonSerializable(typeof(FailedServices))]
+[JsonSerializable(typeof(StopFindings))]
+[JsonSerializable(typeof(IsolationPlan))]
 [JsonSerializable(typeof(DrainRecord))]
 internal sealed partial class AgentJson : JsonSerializerContext;

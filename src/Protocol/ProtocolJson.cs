@@ -24,6 +24,7 @@ namespace NannyOrleans.Protocol;
 [JsonSerializable(typeof(SetMaintenance))]
 [JsonSerializable(typeof(SetCephFlag))]
 [JsonSerializable(typeof(RestartCeph))]
+[JsonSerializable(typeof(RemoveKernel))]
 [JsonSerializable(typeof(MigrateGuest))]
 [JsonSerializable(typeof(PowerGuest))]
 [JsonSerializable(typeof(UpgradeAgent))]

@@ -28,11 +28,13 @@ main() {
     warn_of_idle_exclusions
     refresh_lists
     look_for_gaps
+    lift_version_holds list_candidates
     make_plan
     [ -z "$only" ] || refuse_beyond "$work/needed" 'apk cannot install the named packages alone.'
     warn_of_idle_names
     find_held
     refuse_pending_release
+    refuse_held_versions
     hold_to_plan
     settle_download
 
@@ -379,6 +381,12 @@ find_pending() {
     awk -v OFS='\t' 'sub(/</, " < ") && $2 == "<" && (match($1, /-[^-]*-r[0-9]*$/) || match($1, /-[^-]*$/)) {
         print substr($1, 1, RSTART - 1), substr($1, RSTART + 1), $3, $4
     }' "$work/log" >"$work/pending" 2>"$errors" || fail_to_write 'the plan'
+}
+
+# A tagged repository's version isn't installed unless the package has that tag.
+list_candidates() {
+    find_pending >&2
+    awk -F '\t' -v OFS='\t' '$4 == "" { print $1, $3 }' "$work/pending"
 }
 
 list_pending() {

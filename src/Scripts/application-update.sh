@@ -124,6 +124,7 @@ release of an older line, so a newer version may exist. If you have just updated
         reason="Its last update changed the version and did not end well. Update it again. If it works as it is, delete $unfinished."
     fi
     [ -z "$address" ] || judge_helper
+    [ -z "$address" ] || [ -n "${ignores_mark:-}" ] || judge_leftovers
 }
 
 reason_for_no_newest() {
@@ -368,6 +369,7 @@ install_application() {
     # One without a known newest version is in no plan yet. A failure must name it.
     cut -f 1 "$work/plan" | grep -qxF -e "$item" || printf '%s\t%s\t\t0\t%s\n' "$item" "$installed" "$address" >>"$work/plan"
 
+    [ -z "$address" ] || remember_places
     run_update
     exit_code=$rc
     output=$(end_of_output)
@@ -378,6 +380,7 @@ install_application() {
         look_after
         if [ "$exit_code" -eq 0 ]; then judge_exit_0; else judge_failure; fi
     fi
+    [ -z "$address" ] || remember_leftovers
     note_tried
     list_application_after
 }
@@ -394,7 +397,7 @@ is_due() {
     item=$item awk -F '\t' '$1 == ENVIRON["item"] { last = $0 } END { print last }' "$work/items" >"$work/item"
     case $(cut -f 2,6 "$work/item") in 'newer	' | 'unknown	') ;; *) return 1 ;; esac
     if [ -n "$(excluded_of "$work/item")" ]; then
-        grep -q '^[^	]*	newer' "$work/item" || warn "$name is held or skipped, so its update was not run."
+        [ -n "${NANNY_STEP:-}" ] || grep -q '^[^	]*	newer' "$work/item" || warn "$name is held or skipped, so its update was not run."
         return 1
     fi
     if [ -n "$address" ] && [ -z "$is_ordered" ]; then
@@ -411,6 +414,22 @@ remember_versions() {
     { mkdir -p "$kept_directory" && cp "$work/versions" "$unfinished.new" && mv "$unfinished.new" "$unfinished"; } \
         2>"$errors" || stop_before_command "$unfinished"
     sync "$unfinished" "$kept_directory" 2>/dev/null || sync
+}
+
+remember_places() {
+    places=$kept_directory/$name.places
+    { list_places_of_copies >"$places.new" && mv "$places.new" "$places"; } 2>"$errors" || stop_before_command "$places"
+    sync "$places" "$kept_directory" 2>/dev/null || sync
+}
+
+# The helper script runs before any command, so a failure at this point is its own.
+remember_leftovers() {
+    rm -f "$kept_directory/$name.leftovers"
+    if [ -n "$failure" ] && copies=$(list_new_copies); then
+        printf '%s\n' "$copies" >"$kept_directory/$name.leftovers" || return 0
+        judge_leftovers
+    fi
+    rm -f "$places"
 }
 
 # stop_before_command PATH: like fail_to_write, but the document still lists what was updated before.

@@ -261,10 +261,10 @@ find_pinned_kernel() {
     for pin in /etc/kernel/next-boot-pin /etc/kernel/proxmox-boot-pin; do
         [ -n "$next" ] || [ ! -r "$pin" ] || read -r next _ <"$pin"
     done
-    # After a fallback, boot-once.sh keeps a pin of its own. That only counts until there is a newer kernel than the one that failed.
+    # After a fallback, boot-once.sh keeps a pin of its own. That only keeps the kernels that have failed from booting.
     if [ ! -e /etc/kernel/next-boot-pin ] && [ "$(stat -c %y /etc/nannyagent/boot-once/pin 2>&1)" = "$(stat -c %y "$pin" 2>&1)" ]; then
-        failed_image=/boot/vmlinuz-$(head -n 1 /etc/nannyagent/boot-once/failed 2>&1)
-        [ "$(set +f; printf '%s\n' /boot/vmlinuz-* | sort -V | tail -n 1)" = "$failed_image" ] || next=
+        next=$(set +f; printf '%s\n' /boot/vmlinuz-*-pve | sed 's,^/boot/vmlinuz-,,' \
+            | grep -vxF -e "$(cat /etc/nannyagent/boot-once/failed 2>&1)" | sort -V | tail -n 1)
     fi
 }
 

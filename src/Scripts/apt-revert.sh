@@ -36,6 +36,8 @@ list_owned_files() {
     done | awk -F '\t' '{ while ((getline path <$2) > 0) print $1 "\t" path; close($2) }'
 }
 
+print_install_scripts() { find_info "$1" && cat "$info.preinst" "$info.postinst"; }
+
 # Prints package, path and checksum of all configuration files.
 list_conffiles() {
     dpkg-query -W -f '${Package}\t${Architecture}\n${Conffiles}\n' | awk -F '\t' -v OFS='\t' -v native="$native" '
@@ -54,11 +56,20 @@ note_package_state() {
 
 # ---- Saving
 
+measure_installation() {
+    # shellcheck disable=SC2086 # the command is one or two words of our own
+    (planned_apt_get -y --print-uris $command) >"$work/log" 2>&1 || { echo "$total" && return; }
+    files_below "$kept_files" | awk -v bytes="$(read_growth)" '
+        part == "kept" { is_kept[substr($0, 3)] = 1; next }
+        /^\047/ && !/^\047file:/ && !($2 in is_kept) { bytes += $3 }
+        END { printf "%.0f", bytes / 1024 }' part=kept - part=log "$work/log"
+}
+
 # The original from apt's cache or a mirror is preferred. What neither has any more is rebuilt from the installed files.
 fetch_originals() {
     find_archives
     take_originals "$archives"
-    list_unsaved | cut -f 1,2 >"$work/unsaved"
+    list_to_save | cut -f 1,2 >"$work/unsaved"
     # shellcheck disable=SC2046 # names without blanks
     offered=$([ ! -s "$work/unsaved" ] || apt-cache madison $(cut -f 1 "$work/unsaved") 2>/dev/null | awk '
         FILENAME == ARGV[1] { wanted[$1, $2] = 1; next }
@@ -73,7 +84,7 @@ fetch_originals() {
         take_originals "$originals"
         rm -rf "$originals"
     fi
-    list_unsaved | while IFS='	' read -r name _ _ _ _ file _; do
+    list_to_save | while IFS='	' read -r name _ _ _ _ file _; do
         rebuild_package "$name" && mv "$record/rebuilt" "$record/packages/$file"
         rm -rf "$record/build" "$record/rebuilt"
     done
@@ -81,7 +92,7 @@ fetch_originals() {
 
 # take_originals DIRECTORY: a file of the same name may be another build than the installed one, so their checksums are compared.
 take_originals() {
-    list_unsaved | while IFS='	' read -r name old _ _ _ file _; do
+    list_to_save | while IFS='	' read -r name old _ _ _ file _; do
         case $old in *:*) old=${old%%:*}%3a${old#*:} ;; esac
         case $name in *:*) architecture=${name#*:} ;; *) architecture=$native ;; esac
         find_info "$name"
@@ -168,6 +179,7 @@ stage_special_files() {
 install_saved_packages() {
     preferences='' replacing=''
     cp /var/lib/apt/extended_states "$work/extended_states" 2>/dev/null
+    cp "$work/apt.conf" "$work/online.conf"
     mkdir "$work/nothing"
     printf '%s "%s";\n' Dir::Etc::SourceList /dev/null Dir::Etc::SourceParts "$work/nothing" Dir::Etc::Preferences /dev/null \
         Dir::Etc::PreferencesParts "$work/nothing" Dir::Cache::pkgcache '' Dir::Cache::srcpkgcache '' APT::Default-Release '' \
@@ -177,10 +189,10 @@ install_saved_packages() {
     if [ -s "$work/chosen" ]; then
         unpack_begun_packages
         choose_matching_packages
+        while choose_packages_that_traded_files; do choose_matching_packages; done
+        refuse_one_way_changes
         set_new_conffiles_aside
-        # shellcheck disable=SC2086 # one option or none
-        with_chosen_files with_lock wait planned_apt_get -y $no_removal --allow-downgrades --reinstall --no-install-recommends install
-        result=$?
+        install_chosen_packages || { result=100 && undo_failed_revert; }
     elif dpkg_is_unsettled; then
         finish_interrupted_dpkg || result=100
     fi
@@ -189,6 +201,76 @@ install_saved_packages() {
     restore_package_state || { result=100; echo 'E: The checksums of configuration files could not be restored.' >>"$work/revert-log"; }
     cp "$work/revert-log" "$work/log"
     return "$result"
+}
+
+# dpkg skips a file that a newer package has taken over, and then deletes it with that package. A second run puts it back.
+install_chosen_packages() {
+    # shellcheck disable=SC2086 # one option or none
+    with_chosen_files with_lock wait planned_apt_get -y $no_removal --allow-downgrades --reinstall --no-install-recommends install
+    first_result=$?
+    grep -q '^Replaced by files in installed package' "$work/log" || return "$first_result"
+    with_chosen_files with_lock wait dpkg --force-confdef --force-confold --install
+}
+
+# A file that the update has moved to another package would be lost unless both go back. It fails if that adds no package.
+choose_packages_that_traded_files() {
+    [ -f "$record/owned" ] || return 1
+    list_owned_files | awk -F '\t' -v OFS='\t' '
+        part == "chosen" { is_chosen[$1] = 1; next }
+        part == "before" { owner[$2] = $1; had[$1, $2] = 1; next }
+        ($1 in is_chosen) && ($2 in owner) && !(($1, $2) in had) { print owner[$2], $2 }' \
+        part=chosen "$work/chosen" part=before "$record/owned" part=now - | while IFS='	' read -r name path; do
+        [ -d "$path" ] || printf '%s\n' "$name"
+    done >"$work/traded"
+    [ -s "$work/traded" ] && choose_mentioned_packages "$work/traded"
+}
+
+# dpkg-maintscript-helper only works forwards, so the old version would miss a configuration file or directory that it has moved.
+refuse_one_way_changes() {
+    while IFS='	' read -r name _ _ _ _ file _; do
+        find_info "$name"
+        grep -qs dpkg-maintscript-helper "$info.preinst" || continue
+        path=$(dpkg-deb --info "$record/packages/$file" preinst 2>/dev/null | awk '
+            part == "conffiles" { is_conffile[$2] = 1; next }
+            sub(/\\$/, "") { start = start $0; next }
+            { $0 = start $0; start = ""; gsub(/["\047\\]/, "") }
+            !sub(/^[^#]*dpkg-maintscript-helper[ \t]+/, "") || $1 == "supports" || $2 ~ /^\/usr\/share\/doc\// { next }
+            part == "old" { is_old[$1, $2] = 1; next }
+            $1 ~ /conffile/ && $2 !~ /[$]/ && !($2 in is_conffile) { next }
+            !(($1, $2) in is_old) { print $2; exit }' part=conffiles "$record/conffiles" part=old - part=new "$info.preinst")
+        [ -z "$path" ] || fail not-revertible "The update of $name has moved or removed $path, which dpkg can't undo."
+    done <"$work/chosen"
+}
+
+# Installs the update's versions again, because a mixture runs neither version and blocks all later updates. It keeps the revert's log.
+undo_failed_revert() {
+    cp "$work/log" "$work/revert-log"
+    cat "$work/begun" >>"$work/chosen"
+    if installed >"$work/after" && is_half_reverted; then
+        : >"$work/reverted"
+        put_conffiles_back
+        aftermath='The revert failed, so the new versions were installed again. '
+        install_new_versions || aftermath='The revert failed, and so did installing the new versions again. Run "apt-get -f install". '
+    fi
+    cp "$work/revert-log" "$work/log"
+}
+
+# False if nothing has changed. Also false if all have their old versions and the new ones had failed to install, which is no better.
+is_half_reverted() {
+    awk -F '\t' '
+        FILENAME == ARGV[1] { if ($4 != "config-files") status[$1, $3] = $4; next }
+        { if (($1, $2) in status) has_old = 1; else has_new = 1 }
+        $8 == "broken" { was_broken = 1 }
+        END { exit !(has_old && (has_new || !was_broken)) }' "$work/after" "$work/chosen"
+}
+
+install_new_versions() {
+    cp "$work/online.conf" "$work/apt.conf"
+    no_removal=--no-remove
+    ! cut -f 3 "$work/chosen" | grep -qx -- - || no_removal=
+    # shellcheck disable=SC2046,SC2086 # names without blanks; one option or none
+    with_lock wait planned_apt_get -y $no_removal -o "Dir::State::extended_states=$work/extended_states" --no-install-recommends install \
+        $(awk -F '\t' '{ print $1 ($3 == "-" ? "" : "=") $3 }' "$work/chosen") $(cat "$work/removals")
 }
 
 # apt can't reinstall a package from a file while that same version is half installed, as it is after a revert that was cut off.
@@ -231,16 +313,19 @@ set_new_conffiles_aside() {
     done
 }
 
+put_conffiles_back() {
+    [ -f "$record/aside.list" ] || return 0
+    beyond "$work/reverted" "$record/aside.list" | while IFS='	' read -r _ path; do
+        [ -e "$path" ] || [ ! -f "$record/aside$path" ] || mv "$record/aside$path" "$path"
+    done
+    rm -rf "$record/aside.list" "$record/aside"
+}
+
 # It goes by the packages' states, so it also completes a revert that was cut off.
 restore_package_state() {
     installed >"$work/after" || return 1
     list_states "$work/after" | awk -F '\t' '$8 == "reverted"' >"$work/reverted"
-    if [ -f "$record/aside.list" ]; then
-        beyond "$work/reverted" "$record/aside.list" | while IFS='	' read -r _ path; do
-            [ -e "$path" ] || [ ! -f "$record/aside$path" ] || mv "$record/aside$path" "$path"
-        done
-        rm -rf "$record/aside.list" "$record/aside"
-    fi
+    put_conffiles_back
     among "$work/reverted" "$record/conffiles" >"$work/conffiles"
     cut -f 2 "$work/conffiles" | while IFS= read -r path; do
         [ ! -f "$path.dpkg-dist" ] || rm -f "$path.dpkg-dist"

@@ -212,6 +212,7 @@ reach_for_fixes() {
 # Writes waiting: each package that has a fix and is not planned, with the fix's version if that is not the candidate.
 find_waiting_fixes() {
     with_versions '
+        FILENAME ~ /\/superseded$/ { if (($1, $2) in place) priority[$1, place[$1, $2]] = -1; next }
         { settled[$1] = 1 }
         END {
             for (p = 1; p <= packages; p++) {
@@ -219,7 +220,7 @@ find_waiting_fixes() {
                 if ((name in settled) || !(name in now) || !(name in offer) || !(fix = fix_from(name, offer[name] + 0))) continue
                 print name, (fix != offer[name] && priority[name, fix] > 0 ? version[name, fix] : "")
             }
-        }' "$work/plan" "$work/holds" "$work/excluded" "$work/ring" >"$work/waiting"
+        }' "$work/plan" "$work/holds" "$work/excluded" "$work/ring" "$work/superseded" >"$work/waiting"
 }
 
 # Only fixes and what they need: every other update is pinned to what it is, and the plan is made again. Proxmox supports only whole

@@ -7,32 +7,37 @@ main() {
     command -v apt-get >/dev/null || fail unsupported 'There is no apt-get on this system.'
     begin_downloads
     configure
+    hide_block_file
     wait_for_dpkg
     look_before
     refuse_unfinished_upgrade
     forget_release_download
     need_whole_database
     revert_if_asked
-    wished=0
-    [ ! -s "$work/patterns" ] || wished=$(wc -l <"$work/patterns")
+    update_block_file
     is_proxmox=$host
     [ ! -e "$work/of-proxmox" ] || is_proxmox=1
-    [ -z "$is_proxmox" ] || widen_kernels
-    [ -z "$is_proxmox" ] || hold_kernel_series
-    only_kernels=
-    if [ -n "$host" ] && [ -z "$autoremove" ] && [ -n "${NANNY_REMOVE_OLD_KERNELS:-}" ]; then autoremove=1 only_kernels=1; fi
     preferences=
     replacing=
+    settle_interrupted_dpkg
+    refresh_lists
+    lift_version_holds list_candidates
+    wished=0
+    [ ! -s "$work/patterns" ] || wished=$(wc -l <"$work/patterns")
+    [ -z "$is_proxmox" ] || widen_kernels
+    [ -z "$is_proxmox" ] || hold_kernel_series
+    [ -z "$is_proxmox" ] || hold_headers_with_kernels
+    only_kernels=
+    if [ -n "$host" ] && [ -z "$autoremove" ] && [ -n "${NANNY_REMOVE_OLD_KERNELS:-}" ]; then autoremove=1 only_kernels=1; fi
     for list in ring unnamed blocked; do : >"$work/$list"; done
     : >>"$work/named"
     [ -z "${NANNY_VERSIONS:-}" ] || pin_versions
+    pin_superseded_away
     write_preferences
-    settle_interrupted_dpkg
-    refresh_lists
-    make_plan
+    if [ -n "${NANNY_DEBIAN_FIXES:-}" ]; then plan_debian_fixes; else make_plan; fi
     need_lists
     report_unsecured
-    if [ -n "$security_only" ]; then
+    if [ -n "$security_only" ] && [ -z "${NANNY_DEBIAN_FIXES:-}" ]; then
         need_security_archive
         keep_to_security
     fi
@@ -49,6 +54,7 @@ main() {
     if [ -s "$work/removals" ]; then
         sort -u -o "$work/autoremovals" "$work/autoremovals" "$work/removals" 2>"$errors" || fail_to_write 'the plan'
     fi
+    refuse_held_versions
     hold_to_plan
     [ -z "$is_fetching" ] || note_download
     settle_download
@@ -59,6 +65,7 @@ main() {
         allow_replaced
         apply_plan
         replacing=
+        [ -z "${NANNY_DEBIAN_FIXES:-}" ] || reload_proxmox_daemons
     fi
     if [ "$mode" = apply ] && [ -n "$autoremove" ] && [ "$status" -eq 0 ]; then
         find_autoremovals autoremove
@@ -114,6 +121,12 @@ hold_kernel_series() {
     { sed 's/^kernel-series$/proxmox-default-kernel/' "$work/patterns" && echo proxmox-default-headers; } >"$work/both" 2>"$errors" \
         || fail_to_write 'the exclusions'
     mv "$work/both" "$work/patterns"
+}
+
+# Headers without their kernel would still have DKMS build its modules.
+hold_headers_with_kernels() {
+    headers=$(sed -n 's/^[*]-kernel-\([0-9.]*\)$/*-headers-\1/p' "$work/patterns")
+    [ -z "$headers" ] || printf '%s\n' "$headers" >>"$work/patterns" 2>"$errors" || fail_to_write 'the exclusions'
 }
 
 # Offline, a changelog is only in a package that was downloaded already. Its entries count down to the installed version.
@@ -256,7 +269,7 @@ settle_downgrades() {
 leave_unsigned() {
     ! grep -qi '^APT::Get::AllowUnauthenticated "\(1\|true\|yes\|on\|with\|enable\)";' "$work/config" || return 0
     sed "s/^[^']*'//; s/ [^ ]*' .*//" "$work/complaints" >"$work/unsigned"
-    cut -f 1 "$work/plan" | xargs apt-cache policy 3>&- >"$work/policy" || fail apt-failed 'apt-cache policy failed.'
+    cut -f 1 "$work/plan" | xargs apt-cache -c "$work/apt.conf" policy 3>&- >"$work/policy" || fail apt-failed 'apt-cache policy failed.'
     awk -v OFS='\t' '
         FILENAME ~ /\/unsigned$/ { unsigned[$0] = 1; next }
         FILENAME ~ /\/policy$/ && /^[^ ]/ { name = $1; sub(/:$/, "", name); next }

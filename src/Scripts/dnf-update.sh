@@ -37,6 +37,8 @@ main() {
     chosen=
     lenient=
     [ -z "${NANNY_VERSIONS:-}" ] || [ "$kind" = yum ] || pin_versions
+    lift_version_holds cat "$work/allowed"
+    [ ! -s "$work/superseded" ] || unwanted="$unwanted $(awk '{ print "--exclude=" $1 "-" $2 }' "$work/superseded")"
     [ -z "$only" ] || choose_named
     if [ -z "$only" ] || [ -n "$chosen" ]; then make_plan; else : >"$work/replaced"; fi
     warn_of_idle_names
@@ -46,6 +48,7 @@ main() {
     note_cves
     mv "$work/replaced" "$work/autoremovals"
     [ -z "$autoremove" ] || [ "$mode$wanted_plan" = apply ] || find_autoremovals
+    refuse_held_versions
     hold_to_plan
     settle_download
     save_previous_versions

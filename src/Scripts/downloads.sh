@@ -4,6 +4,7 @@
 #   NANNY_FETCH=1        a dry run also downloads its plan, with the family's download_plan, and then says "fetched"
 #   NANNY_KEEP_UNTIL=N   with it: the download is for a window. It needs room for the installation too, and is kept until that Unix time
 #   NANNY_OFFLINE=1      nothing is refreshed or downloaded, and only the plan of that dry run is installed: for a rehearsal
+#   NANNY_STEP=1         the run belongs to one step of an update. It keeps the download, and an offline one may install a part of the plan
 
 # The plan of the last download, and what else an offline installation needs. Any other run removes it.
 downloads=/var/cache/nannyorleans/packages
@@ -31,7 +32,7 @@ begin_downloads() {
         [ -f "$downloads/plan" ] || fail "$family-failed" 'The updates were not downloaded before, so they cannot be installed offline.'
     fi
     recall_kept
-    [ -z "$is_offline" ] || return 0
+    [ -z "$is_offline${NANNY_STEP:-}" ] || return 0
     forget_download
     [ -z "$is_fetching" ] || mkdir -p "$downloads" 2>"$errors" || fail_to_write "$downloads"
 }
@@ -78,8 +79,7 @@ settle_download() {
     [ -n "$is_fetching$is_offline" ] || return 0
     cut -f 1,3 "$work/plan" | LC_ALL=C sort -u >"$work/to-download" 2>"$errors" || fail_to_write 'the plan'
     if [ -n "$is_offline" ]; then
-        [ "$(cat "$work/to-download")" = "$(cat "$downloads/plan")" ] \
-            || finish 100 plan-changed 'What would be installed is not what was downloaded; nothing was done.'
+        is_downloaded_plan || finish 100 plan-changed 'What would be installed is not what was downloaded; nothing was done.'
         return 0
     fi
     is_fetched=1 # emptied by a download_plan that leaves the download to the installation
@@ -92,6 +92,14 @@ settle_download() {
     fi
     forget_download
     [ -z "$is_fetched" ] || count_kept_bytes
+}
+
+is_downloaded_plan() {
+    if [ -n "${NANNY_STEP:-}" ]; then
+        [ -z "$(LC_ALL=C comm -23 "$work/to-download" "$downloads/plan" 2>&1)" ]
+    else
+        [ "$(cat "$work/to-download")" = "$(cat "$downloads/plan")" ]
+    fi
 }
 
 # A run that is limited to some packages says nothing about the others. One that asks for versions says nothing about other versions.
@@ -349,11 +357,15 @@ need_room_for_download() {
     case ${3:-} in -[0-9]*) growth=0 ;; '' | *[!0-9]*) growth=$(($2 * 2)) ;; *) growth=$3 ;; esac
     [ -n "$keep_until" ] || growth=0
     [ "$2" -gt 0 ] || [ -n "$keep_until" ] || return 0
+    make_room $((($2 + growth) / 1024 + 104448))
     system_device=$(df -Pk /usr | awk 'NR == 2 { print $1 }')
     [ ! -d "$1" ] || need_room_in "$1" "$2"
     [ "$1" = "$kept_files" ] || need_room_in "$downloads" "$2"
     [ "$growth" -eq 0 ] || need_room_in /usr 0
 }
+
+# make_room KIB: save-packages.sh replaces this, so that old copies never block an update.
+make_room() { :; }
 
 # need_room_in DIRECTORY BYTES
 need_room_in() {

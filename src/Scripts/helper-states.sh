@@ -124,6 +124,32 @@ To have it checked, add it to the guest settings with a version command." ;;
     esac
 }
 
+# Many scripts copy the application's data aside and put it back at the end, and a copy that a failed run has left is put back by the next
+# one, however old it is by then. It may also be the only copy, so a person has to decide about it.
+judge_leftovers() {
+    [ -z "$left_alone" ] && [ "$state" != current ] || return 0
+    leftover=$(list_leftovers | while IFS= read -r path; do [ ! -e "$path" ] || printf '%s\n' "$path"; done | head -n 1)
+    [ -n "$leftover" ] || return 0
+    left_alone=failed-run-leftovers
+    reason="A failed run of its helper script has left $leftover, and another run could restore old data from it. If the application has \
+all its data, move that out of the way."
+}
+
+# The first path is where the scripts' own library keeps its copy, also in a run that was not ours.
+list_leftovers() {
+    printf '/opt/%s.backup\n' "$name"
+    cat "$kept_directory/$name.leftovers" 2>/dev/null
+    list_new_copies
+}
+
+# NAME.places exists during a run, and after one that was killed.
+list_new_copies() { [ ! -f "$kept_directory/$name.places" ] || list_places_of_copies | grep -vxFf "$kept_directory/$name.places"; }
+
+list_places_of_copies() {
+    find -H /opt -maxdepth 1 ! -name '*_version.txt' 2>/dev/null
+    find -H /root /tmp /var/tmp /var/lib -maxdepth 1 '(' -iname '*backup*' -o -iname '*bak' ')' 2>/dev/null || :
+}
+
 # leave_unknown CODE REASON
 leave_unknown() { state=unknown left_alone=$1 reason=$2; }
 

@@ -24,6 +24,42 @@ begin_image_record() {
         && timeout 120 "$engine" container inspect --format '{{range .Mounts}}{{if .RW}}{{println .Source}}{{end}}{{end}}' "$@" \
             >"$image_record/mounts" 3>&- \
         && echo "$NANNY_UPDATE" >"$image_record/update" || image_record=
+    if ! external=$(find_external_database "$@" 3>&-); then
+        note_image_obstacle 'The containers could not be checked for databases that the new image may have migrated.'
+    elif [ -n "$external" ]; then
+        note_image_obstacle "The new image may have migrated its database at $external, which is outside its project."
+    fi
+}
+
+# find_external_database CONTAINER...: prints a database host that they use and that is none of them, so its files aren't searched.
+# shellcheck disable=SC2016 # awk's own text
+find_external_database() {
+    format='{{.State.Pid}} net={{.HostConfig.NetworkMode}} {{.Name}} {{.Config.Hostname}}'
+    format=$format'{{range .NetworkSettings.Networks}} {{.IPAddress}}{{range .Aliases}} {{.}}{{end}}{{end}}'
+    members=$(timeout 120 "$engine" container inspect --format "$format" "$@") || return 1
+    settings=$(timeout 120 "$engine" container inspect \
+        --format '{{range .Config.Env}}{{println .}}{{end}}{{range .Args}}{{println .}}{{end}}' "$@") || return 1
+    {
+        printf '%s\n' "$settings" | list_database_hosts | sed 's/^/uses /'
+        printf '%s\n' "$members" | while read -r pid network aliases; do
+            echo "names $aliases"
+            sed 's/ .*//; s/..../:&/g; s/^:/names /' "/proc/$pid/net/if_inet6" 2>/dev/null
+            case $network in net=host | net=container:*) echo shares-localhost ;; esac
+            list_socket_inodes "$pid" | sed 's/^/owns /'
+            list_tcp_sockets "$pid"
+        done
+    } | awk -v ports="^($storage_ports)\$" '
+        $1 == "names" { gsub(/\//, ""); for (i = 2; i <= NF; i++) is_member[tolower($i)] = 1 }
+        $1 == "uses" { is_used[$2] = 1 }
+        $1 == "owns" { is_owned[$2] = 1 }
+        $1 == "shares-localhost" { is_shared = 1 }
+        $2 == "connects" && $4 ~ ports { is_used[$3] = 1 }
+        $2 == "listens" && $4 ~ ports { listeners[$1] = 1 }
+        END {
+            is_member["localhost"] = 1
+            if (is_shared) for (inode in listeners) if (!(inode in is_owned)) delete is_member["localhost"]
+            for (host in is_used) if (!(host in is_member)) { print host; exit }
+        }'
 }
 
 # note_changed_image NAME: stands before its container is replaced.
@@ -74,16 +110,4 @@ find_image_obstacle() {
         obstacle="The new image may have migrated data, such as $(head -n 1 "$work/written")."
         [ ! -s "$work/written" ] || return 1
     done <"$work/mounted"
-}
-
-# True for a directory that is on a network or FUSE file system, or has one below it. Also true when the mounts can't be read.
-is_on_share() {
-    grep -q . "${NANNY_PROC:-/proc}/self/mounts" 2>/dev/null || return 0
-    directory=$(timeout 10 readlink -f "$1" || echo "$1") awk '
-        BEGIN { directory = ENVIRON["directory"] "/"; sub(/^\/\/$/, "/", directory) }
-        $2 != "/" && $2 !~ /^\/(proc|sys|run)\// && $3 ~ /^(nfs4?$|cifs|smb|fuse$|fuse[.]|ceph|glusterfs|9p|virtiofs|autofs)/ {
-            gsub(/\\040/, " ", $2)
-            if (index(directory, $2 "/") == 1 || index($2 "/", directory) == 1) is_found = 1
-        }
-        END { exit !is_found }' "${NANNY_PROC:-/proc}/self/mounts"
 }

@@ -8,6 +8,7 @@
 observe_reboot() {
     begin_observation
     observe_packages
+    observe_addresses
     observe_firewall
     observe_units
     observe_engines
@@ -162,6 +163,7 @@ observe_boot() {
     set -f
     # shellcheck disable=SC2046 # paths without blanks
     set -- "$@" $(list_boot_commands | grep -aoE '/[A-Za-z0-9._@+/-]+' | grep -vE '/wg-quick$|^/(proc|sys|dev)/' | sort -u | list_files)
+    observe_saved_addresses "$@"
     loaders='ip6?tables|nftables|(^|[^a-z])nft([^a-z]|$)|netfilter|ufw|firewall|shorewall|ferm|IPMasquerade'
     { list_boot_commands; read_settings "$@"; } | grep -aqiE "$loaders" || return 0
     printf '@boot-loads\tfirewall\n'
@@ -169,6 +171,15 @@ observe_boot() {
     set -- "$@" /etc/nftables* /etc/iptables /etc/ufw /etc/firewalld /etc/shorewall /etc/ferm /etc/sysconfig/*tables*
     set -f
     if { list_boot_commands; read_settings "$@"; } | grep -aqiE 'masq|[sd]nat|forward-port'; then printf '@boot-loads\tnat\n'; fi
+}
+
+# observe_saved_addresses BOOT_FILE...: a service that only listens on an address doesn't add it, so only commands count in those files.
+observe_saved_addresses() {
+    {
+        { list_boot_commands; read_settings "$@"; } | grep -aE 'ip +(-[46] +)?a[dres]* |ifconfig|nmcli'
+        read_settings /etc/network /etc/netplan /etc/systemd/network /run/systemd/network /etc/NetworkManager/system-connections \
+            /etc/sysconfig/network /etc/sysconfig/network-scripts /etc/dhcpcd.conf /etc/conf.d/net /etc/wireguard
+    } | grep -aoE '([0-9]+[.]){3}[0-9]+|[0-9A-Fa-f]+:[0-9A-Fa-f]*:[0-9A-Fa-f:]*' | sort -u | head -n 2000 | sed 's/^/@saved-address\t/'
 }
 
 is_enabled() { [ "$(timeout 30 systemctl is-enabled "$1")" = enabled ]; }

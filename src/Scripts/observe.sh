@@ -2,7 +2,7 @@
 # Lists facts about the machine that it runs in, and judges nothing. The agent has this script built in, and src/Health reads its output.
 #
 #   observe_machine [COMMAND...]    the commands are the owner's health checks
-#   is_first=1                      also reads the names of sites from the web servers' configuration
+#   is_first=1                      also reads the names of sites from the web servers' configuration, and lists the open databases
 #   has_no_network=1                resolves no name, because that would only wait for the timeout
 #
 # The output starts with "guest" and ends with "end"; without that it is incomplete. Each row has fields separated by tabs. A row that
@@ -20,6 +20,7 @@ observe_machine() {
     observe_engines
     observe_sockets
     observe_web_servers
+    [ -z "$is_first" ] || list_open_databases | cut -f 2 | sed 's/^/@database\t/'
     observe_processes
     echo end
 }
@@ -88,7 +89,9 @@ observe_addresses() {
     ! grep -qx '[1-9]' /proc/sys/net/ipv4/ip_forward || echo 'IPv4 forwarding'
     ! grep -qx '[1-9]' /proc/sys/net/ipv6/conf/all/forwarding || echo 'IPv6 forwarding'
 
-    # Engines and VPN clients manage these interfaces. A second address may be a virtual one that moves between machines.
+    ! grep -qxE 'keepalived|pacemakerd|ucarp|vrrpd|kube-vip|vip-manager|ctdbd|kubelet|k3s.*' /proc/[0-9]*/comm || echo @moves-addresses
+
+    # Engines and VPN clients manage these interfaces.
     managed='^(lo$|docker|br-|veth|podman|cni|flannel|cali|virbr|lxcbr|lxdbr|incusbr|tailscale|zt|tun|tap|ppp)'
     uplink=$(awk '$2 $8 == "0000000000000000" { print $1; exit }' /proc/net/route)
     ip -o address | awk -v managed="$managed" -v uplink="$uplink" -v origin="$origin" '
@@ -96,7 +99,8 @@ observe_addresses() {
         {
             sub(/\/.*/, "", $4)
             is_static = !/ dynamic| temporary/ && !seen[$2, $3]++ && (origin == "own" || $2 != uplink)
-            printf "%d\t@address\t%s\t%s\n", ($2 != uplink) + 2 * ($3 != "inet"), $4, is_static ? "static" : "dynamic"
+            kind = (count[$2, $3]++ && !/ dynamic| temporary/) ? "second" : "dynamic"
+            printf "%d\t@address\t%s\t%s\n", ($2 != uplink) + 2 * ($3 != "inet"), $4, is_static ? "static" : kind
         }' | sort -s -k 1,1 | cut -f 2-
     { ip -4 route; ip -6 route; } | head -n 1000 | awk -v managed="$managed" -v uplink="$uplink" -v origin="$origin" '
         { device = protocol = ""; for (i = 2; i < NF; i++) { if ($i == "dev") device = $(i + 1); if ($i == "proto") protocol = $(i + 1) } }
@@ -124,7 +128,7 @@ observe_firewall() {
     [ -n "$is_read" ] || return 0
     echo @firewall-read
     managed='docker|br-[0-9a-f]|f2b|fail2ban|kube|cni|cali|flannel|netavark|podman|ts-|tailscale|netbird|miniupnp|crowdsec|sshguard'
-    managed="$managed|libvirt|lxcbr|lxdbr|incus|inet lx[cd]|pvefw|proxmox-firewall|wg-quick"
+    managed="$managed|libvirt|lxcbr|lxdbr|incus|inet lx[cd]|pvefw|proxmox-firewall|wg-quick|nannyorleans"
     ! grep -qx dockerd /proc/[0-9]*/comm || managed="$managed|172[.](1[7-9]|2[0-9]|3[01])[.]| raw |(daddr|-d) .*dport.*masq"
     # Through ufw or firewalld, a ban is an ordinary rule for one address.
     ! grep -qx fail2ban-server /proc/[0-9]*/comm || managed="$managed|(saddr|-s) [0-9a-f.:]+(/32|/128)? .*(drop|reject)"
@@ -199,7 +203,7 @@ observe_system_units() {
     done
     fields=Id,Type,ActiveState,SubState,Result,UnitFileState,TriggeredBy,ConditionResult,ConditionTimestampMonotonic
     fields=$fields,NRestarts,InvocationID,MainPID,RemainAfterExit,Accept,Transient,LoadState,Job,WantedBy,RequiredBy,BoundBy,UpheldBy
-    fields=$fields,InactiveExitTimestampMonotonic,InactiveEnterTimestampMonotonic,ActiveExitTimestampMonotonic
+    fields=$fields,InactiveExitTimestampMonotonic,InactiveEnterTimestampMonotonic,ActiveExitTimestampMonotonic,ReloadResult
     { timeout 60 systemctl show --all -p "$fields" -- "$@" || printf '\nId=unread\n'; } | print_units ''
 }
 
@@ -258,6 +262,7 @@ print_units() {
             if (ended && ended == is["ActiveExitTimestampMonotonic"] + 0) flags = flags " exited"
             if (is["WantedBy"] is["RequiredBy"] is["BoundBy"] is["UpheldBy"] != "") flags = flags " wanted"
             if (process_state == "T") flags = flags " suspended"
+            if (is["ReloadResult"] != "" && is["ReloadResult"] != "success") flags = flags " reload-failed"
             return substr(flags, 2)
         }
         function end_unit(  since, age, is_skipped, is_enabled, is_idle) {
@@ -329,13 +334,21 @@ observe_containers() {
             close(file)
             return found
         }
+        # The addresses of one bridge network differ only in the last byte, which the kernel prints first.
+        function has_remote_peer(file,  line, words, found) {
+            while (!found && (getline line <file) > 0 && split(line, words, " ")) {
+                found = words[4] == "01" && substr(words[2], length(words[2]) - 10, 6) != substr(words[3], length(words[3]) - 10, 6)
+            }
+            close(file)
+            return found
+        }
         function find_device(  command, line, found) {
             command = "ls -l /proc/" ($7 + 0) "/fd"
             while ((command | getline line) > 0) if (sub(/.* -> /, "", line) && line ~ devices) found = "device"
             close(command)
             return found
         }
-        function print_published(  file, program, parts, count, i, inner, address, is_open, listed, device) {
+        function print_published(  file, program, parts, count, i, inner, address, is_open, listed, device, client) {
             file = "/proc/" $7 "/comm"; getline program <file; close(file)
             count = split($17, parts, /[{},]/)
             for (i = 1; i <= count && listed < 64; i++) {
@@ -345,7 +358,8 @@ observe_containers() {
                 file = "/proc/" $7 "/net/tcp"
                 is_open = inner[2] != "tcp" || listens(file, inner[1]) || listens(file "6", inner[1])
                 if (!listed++) device = find_device()
-                print "@published", $1, inner[2], address, parts[i], inner[1], program, is_open, device
+                client = !is_open && (has_remote_peer(file) || has_remote_peer(file "6")) ? "client" : ""
+                print "@published", $1, inner[2], address, parts[i], inner[1], program, is_open, device, client
             }
         }
         NR == 1 { now = read_start("self") }
@@ -410,6 +424,7 @@ observe_sockets() {
                 print "@socket\t" bound[socket] "\t" (pid != "" ? read_name(pid) : "") backlog[socket] device[pid]
             }
             for (pid in clients) {
+                print "@client-process\t" read_name(pid)
                 group = read_group(pid)
                 if (match(group, /[^\/]*[.]service/) && group !~ /user[.]slice/) print "@client\t" substr(group, RSTART, RLENGTH)
             }
@@ -472,6 +487,30 @@ observe_processes() {
         NR == 1 { print "@clock", $1 }
         ++count[$3] <= 50 { print "@process", $3, $2, $1 }
         $4 >= 20 && ++workers <= 1000 { print "@work", $1, $2, $4, $5, $3 }'
+}
+
+# Prints a process, the path as that process sees it, and the program for each SQLite database that is open for writing. Temporary files
+# and caches are left out.
+list_open_databases() {
+    timeout 10 ls -l /dev/null /proc/[0-9]*/fd | awk '
+        /^\/proc\// { split($0, parts, "/"); pid = parts[3]; group = ""; next }
+        !/^lrw/ || !sub(/^[^>]*> \//, "/") || /\t/ || !(sub(/-wal$/, "") || /[.](db3?|s3db|sqlite3?)$/) { next }
+        /^\/(dev|run|tmp|var\/tmp|var\/cache)\/|\/[.]cache\/|[Cc]ache[^\/]*$/ { next }
+        group == "" { file = "/proc/" pid "/cgroup"; while ((getline line <file) > 0) group = group line; close(file) }
+        !seen[group, $0]++ && ++count <= 100 { print pid "\t" $0 }' | while IFS='	' read -r pid path; do
+        if is_sqlite "/proc/$pid/root$path"; then
+            printf '%s\t%s\t%s\n' "$pid" "$path" "$(cat "/proc/$pid/comm")"
+        fi
+    done
+}
+
+is_sqlite() { [ "$(read_within 2 head -c 15 "$1" | tr -d '\0')" = 'SQLite format 3' ]; }
+
+# read_within SECONDS COMMAND...: reports a timeout on descriptor 4 if that is wanted, because a slow file is not a missing one.
+read_within() {
+    timeout -s KILL "$@" && return 0
+    case $? in 124 | 137) [ -z "${reports_timeouts:-}" ] || printf '@timeout\t%s\n' "$2" >&4 ;; esac
+    return 1
 }
 
 # list_removed_units UNIT...: prints those that no longer exist. Removing a package may leave its unit masked.

@@ -32,11 +32,13 @@ main() {
     revert_if_asked
     refresh_lists
     look_for_gaps
+    lift_version_holds list_candidates
     make_plan
     [ -z "$only" ] || refuse_beyond "$work/named" 'pacman does not support a partial upgrade.'
     warn_of_idle_names
     find_held
     [ -z "$autoremove" ] || [ "$mode$wanted_plan" = apply ] || find_orphans
+    refuse_held_versions
     hold_to_plan
     settle_download
     save_previous_versions
@@ -170,6 +172,11 @@ list_pending() {
     find_held
 }
 
+list_candidates() {
+    ask_pacman "$work/pending" -Qu --dbpath "$copy"
+    awk -v OFS='\t' 'NF == 4 { print $1, $4 }' "$work/pending"
+}
+
 planned_upgrade() {
     [ -z "$exclusions" ] || set -- "$@" --ignore "$exclusions"
     exec setsid pacman --noconfirm --ask 1 -Su "$@"
@@ -284,6 +291,8 @@ describe_installed() { awk -F '\t' -v OFS='\t' '{ print $1, "system", 0 }' "$wor
 
 # shellcheck disable=SC2046 # names without blanks
 list_owned_files() { pacman -Ql $(cut -f 1 "$record/changes") | sed 's/ /	/'; }
+
+print_install_scripts() { cat "/var/lib/pacman/local/$(pacman -Q "$1" | tr ' ' -)/install"; }
 
 fetch_originals() {
     pacman-conf CacheDir | while IFS= read -r place; do

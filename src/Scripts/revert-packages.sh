@@ -3,6 +3,7 @@
 #
 #   NANNY_UPDATE=ID        the update
 #   NANNY_STAGE=survey     only reports. With NANNY_SAVE_DAYS, the copies are kept for that long from now
+#   NANNY_DATA_FINDINGS=1  the agent decides from each package's member "data". Agents of 0.1.0 go by "changed_data" and "migrated"
 #   NANNY_STAGE=revert     reverts NANNY_REVERT=NAME[,NAME...] and whatever must match their versions, but no excluded package. Then it
 #                          starts or restarts NANNY_FAILED_SERVICES=NAME[,NAME...]
 #
@@ -25,8 +26,8 @@ revert_if_asked() {
         revert_packages
     else
         case ${NANNY_SAVE_DAYS:-} in '' | *[!0-9]*) ;; *) keep_record_for "$NANNY_SAVE_DAYS" ;; esac
-        list_packages_with_changed_data >"$work/changed-data" 3>&-
-        migrated=$(find_migrated_data 3>&-)
+        survey_data >"$work/changed-data" 3>&- || fail not-revertible 'The search for migrated data has failed.'
+        migrated=$(head -n 1 "$work/moves" | cut -f 1)
         [ -z "$migrated" ] || findings=",\"migrated\":$(quoted "$migrated")"
     fi
     finish_revert
@@ -42,34 +43,6 @@ list_states() {
         { print $0, state }' "$1" "$record/changes"
 }
 
-# Old code must not start on data that new code has migrated. Updates within a stable release don't migrate data. Any other package is
-# printed if a user of its services has written data since the update began, or if anyone has and no service is known to use it.
-list_packages_with_changed_data() {
-    awk -F '\t' '$5 != 1 { print $1 }' "$record/changes" >"$work/unstable"
-    [ -s "$work/unstable" ] || return 0
-    if ! list_written_files "$record/release" >"$work/written" || [ "$(wc -l <"$work/written")" -ge 2000 ]; then
-        cat "$work/unstable"
-        return
-    fi
-    in_directory / stat -c %u -- <"$work/written" 2>/dev/null | awk -F '\t' '
-        part == "writers" { has_written[$1] = is_any_written = 1; next }
-        part == "users" { if ($4 != "") { is_used[$1] = 1; if ($4 in has_written) is_changed[$1] = 1 }; next }
-        ($1 in is_changed) || (is_any_written && !($1 in is_used))' part=writers - part=users "$record/users" part=unstable "$work/unstable"
-}
-
-# Even a stable update may move data. This prints a directory or file that is gone or replaced, with something new beside it. Files are
-# compared without their numbers, because services rotate those.
-find_migrated_data() {
-    list_data_layout | LC_ALL=C awk -F '\t' '
-        { parent = name = $3; sub(/\/[^\/]*$/, "", parent); sub(/.*\//, "", name) }
-        name ~ /[0-9][0-9][0-9][0-9][0-9]|^#|tmp|(^|[._-])(temp|lock|pid|sock|socket|logs?|wal|shm|journal|part)$/ { next }
-        { if ($1 == "f") { gsub(/[0-9]+/, "#", name); $2 = "" }; key = parent "/" name }
-        part == "before" { inode[key] = $2; place[key] = parent; path[key] = $3; next }
-        !(key in inode) { has_new[parent] = 1; next }
-        inode[key] == $2 { delete place[key] }
-        END { for (key in place) if (place[key] in has_new) { print path[key]; exit } }' part=before "$record/layout" part=now -
-}
-
 revert_packages() {
     list_states "$work/before" >"$work/states"
     printf '%s\n' "${NANNY_REVERT:-}" | tr , '\n' >"$work/named"
@@ -77,7 +50,8 @@ revert_packages() {
     choose_named_packages
     cp "$work/chosen" "$work/plan" && look_at_services_before
     list_invocations >"$work/invocations"
-    install_saved_packages || { status=100; explain "$family-failed"; }
+    aftermath=
+    install_saved_packages || { status=100; explain "$family-failed"; because=$aftermath$because; }
     installed >"$work/after" || fail_of_database 'cannot be read after the revert'
     [ "$status" -ne 0 ] || restart_failed_services
     settle_services "$status"
@@ -132,6 +106,8 @@ restart_failed_services() {
         read_unit "$service" || continue
         if is_unit_down; then
             start_unit_again
+        elif has_failed_reload; then
+            limited systemctl reload -- "$service.service"
         elif grep -qxF "$service" "$work/started-anew" && ! cut -f 2 "$notes.old" | grep -qxF "$service"; then
             continue
         elif may_repair; then
@@ -148,11 +124,12 @@ finish_revert() {
     changes=$(list_states "$work/after" | LC_ALL=C awk -F '\t' "$json_functions"'
         function add(list, item) { return list (list == "" ? "" : ",") item }
         part == "unsaved" { is_unsaved[$1] = 1; next }
-        part == "changed" { is_changed[$1] = 1; next }
+        part == "changed" { if (!seen[$1, $2]++) data[$1] = data[$1] "," quote($2) ":" quote($3); is_changed[$1] = 1; next }
         part == "users" { if (!seen[$1, $2, $3]++ && ++many[$1, $3] <= 100) units[$1, $3] = add(units[$1, $3] "", quote($2)); next }
         {
             printf "%s{\"name\":%s,\"old\":%s,\"new\":%s,\"source\":%s,\"state\":\"%s\"", (FNR > 1 ? "," : ""), quote($1), quote($2),
                 quote($3 == "-" ? "" : $3), quote($4), $8
+            printf ",\"data\":{\"stable\":%d%s}", $5, data[$1]
             printf ",\"unsaved\":%d,\"changed_data\":%d,\"run_by\":[%s],\"mapped_by\":[%s]}", ($1 in is_unsaved), ($1 in is_changed),
                 units[$1, "runs"], units[$1, "maps"]
         }' part=unsaved "$work/unsaved" part=changed "$work/changed-data" part=users "$record/users" part=states -) \

@@ -15,6 +15,8 @@ list_owned_files() {
     rpm -q --qf '[%{=NAME}\t%{FILENAMES}\n]' $(cut -f 1 "$record/changes")
 }
 
+print_install_scripts() { rpm -q --scripts "$1"; }
+
 # A download is only kept if its header is that of the installed package, so it is as trustworthy as that was.
 fetch_originals() {
     originals=$record/download

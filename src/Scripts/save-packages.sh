@@ -2,17 +2,23 @@
 # Saves the installed versions of packages before their update, because mirrors drop old versions. revert-packages.sh uses them.
 #
 #   NANNY_SAVE_DAYS=N    a download or installation saves them, and they are removed after N days
+#   NANNY_BOOT_DAYS=N    those of an installation stay until the next healthy boot, but for N days at most
+#   NANNY_HEALTHY_BOOT=T the Unix time of the last healthy boot
 #   NANNY_UPDATE=ID      the installation's task, which names its record
+#   NANNY_STEP=1         the installation is one step of that task, and adds to its record
 #
 # A family that can revert sets package_suffix and is_stable_update, and has the functions describe_installed, list_owned_files,
-# fetch_originals and install_saved_packages.
+# print_install_scripts, fetch_originals and install_saved_packages.
 
 # There is a record for each update, and one named "next" for a download. The copies never leave this machine.
 #   until      when it is removed, as a Unix time
+#   boot       when it is removed if the machine has not booted healthy since. Without this file, a boot makes no difference
 #   packages   the saved packages
 #   changes    name, old version, new version or -, source, 1 for an update within a stable release, file of the old version, its KiB
 #   added      the packages that the update installs for the first time
-#   users      package, unit, "runs" or "maps", user ID: the services that were using each package
+#   users      package, unit, "runs" or "maps": the services that were using each package
+#   owned      package and path of each of their files
+#   data       where the packages and their services keep data; see locate-data.sh
 #   layout     the directories and files in which services keep their data
 #   release    the distribution's release. It is written last, so its time is when the installation began
 saved_updates=/var/cache/nannyorleans/previous
@@ -22,12 +28,32 @@ package_suffix=
 expire_saved_packages() {
     [ -d "$saved_updates" ] || return 0
     today=$(date +%s)
+    [ "$mode" = apply ] || remove_overdue_records 102400
     if [ "$mode" != apply ] && [ "$(measure_free_space "$saved_updates")" -lt 102400 ]; then today=999999999999; fi
     for record in $(set +f; echo "$saved_updates"/*); do
-        { read -r expiry <"$record/until" && [ "$expiry" -gt "$today" ]; } 2>/dev/null || rm -rf "$record"
+        is_in_future "$record/until" || is_waiting_for_boot || rm -rf "$record"
     done
     rmdir "$saved_updates" "${saved_updates%/*}" 2>/dev/null || :
 }
+
+is_in_future() { { read -r expiry <"$1" && [ "$expiry" -gt "$today" ]; } 2>/dev/null; }
+
+is_waiting_for_boot() {
+    is_in_future "$record/boot" && [ -f "$record/release" ] && [ "$(stat -c %Y "$record/release")" -ge "${NANNY_HEALTHY_BOOT:-0}" ]
+}
+
+# remove_overdue_records KIB: removes the records that only wait for a boot, oldest first, until that much is free.
+remove_overdue_records() (
+    [ -d "$saved_updates" ] || exit 0
+    today=$(date +%s)
+    for overdue in $(set +f; echo "$saved_updates"/*); do
+        [ "$(measure_free_space "$saved_updates")" -lt "$1" ] || break
+        is_in_future "$overdue/until" || rm -rf "$overdue"
+    done
+)
+
+# The installations within a repair save nothing, and still need their record.
+make_room() { [ -z "${NANNY_SAVE_DAYS:-}" ] || remove_overdue_records "$1"; }
 
 measure_free_space() { df -Pk "$1" | awk 'NR == 2 { free = $4 } END { printf "%.0f", free }'; }
 
@@ -42,14 +68,22 @@ keep_record_for() { echo $((${2:-$(date +%s)} + $1 * 86400)) >"$record/until.new
 # Stands after settle_download. An update goes on without its copies, because its snapshot or backup may still protect it.
 save_previous_versions() {
     case ${NANNY_SAVE_DAYS:-} in '' | *[!0-9]*) return 0 ;; esac
-    [ -n "$package_suffix" ] && [ -s "$work/plan" ] && [ -z "$is_offline" ] || return 0
+    [ -n "$package_suffix" ] && [ -s "$work/plan" ] || return 0
+    [ -z "$is_offline" ] || [ -n "${NANNY_STEP:-}" ] || return 0
     case $mode:${is_fetched:-}:${NANNY_UPDATE:-} in
         dry-run:1:*) record=$saved_updates/next ;;
         apply:*: | apply:*:*[!0-9A-Za-z]*) return 0 ;;
         apply:*) record=$saved_updates/$NANNY_UPDATE ;;
         *) return 0 ;;
     esac
-    if (umask 077 && write_record) 3>&-; then
+    case ${NANNY_BOOT_DAYS:-} in '' | *[!0-9]*) boot_days= ;; *) boot_days=$NANNY_BOOT_DAYS ;; esac
+    whole_record=$record
+    if [ "$mode" = apply ] && [ -n "${NANNY_STEP:-}" ] && [ -f "$record/release" ]; then
+        record=$saved_updates/step
+        rm -rf "$record"
+    fi
+    if (umask 077 && write_record && join_records) 3>&-; then
+        record=$whole_record
         [ "$mode" != apply ] || saved_member=$(print_saved_member)
     else
         rm -rf "$record"
@@ -63,28 +97,83 @@ write_record() {
     keep_record_for "$NANNY_SAVE_DAYS" "$keep_until" && describe_changes >"$record/changes" || return 1
     if [ "$mode" = apply ]; then
         take_from_download
-        rm -rf "$saved_updates/next"
+        [ -n "${NANNY_STEP:-}" ] || rm -rf "$saved_updates/next"
     fi
-    list_unsaved >"$work/to-save"
-    if [ -s "$work/to-save" ]; then
-        # The new versions are about as large as the old ones, and dpkg unpacks them beside those.
-        needed=$(awk -F '\t' '{ size += $7 } END { printf "%.0f", 2 * size + 262144 }' "$work/to-save")
-        if [ "$(measure_free_space "$record")" -ge "$needed" ]; then
-            printf 'nanny-patch: saving the installed versions\n' >&2
-            fetch_originals
-            rm -f "$work/active-services" # the download may have taken minutes
-        else
-            warn "This update cannot be reverted, because saving the installed versions needs $((needed / 1024)) MiB of free space."
-        fi
-    fi
+    save_what_fits
     [ "$mode" = apply ] || return 0
+    [ -z "$boot_days" ] || echo $(($(date +%s) + boot_days * 86400)) >"$record/boot" || return 1
     awk -F '\t' '$2 == "" { print $1 }' "$work/plan" >"$record/added"
-    list_owned_files >"$work/owned" 2>/dev/null
+    list_owned_files >"$record/owned" 2>/dev/null
     list_users >"$record/users" 2>/dev/null
-    list_data_layout | awk -F '\t' 'FILENAME == ARGV[1] { owned[$2] = 1; next } !($3 in owned)' "$work/owned" - >"$record/layout"
+    locate_data >"$record/data" 2>/dev/null || rm -f "$record/data"
+    list_data_layout | awk -F '\t' 'FILENAME == ARGV[1] { owned[$2] = 1; next } !($3 in owned)' "$record/owned" - >"$record/layout"
     note_package_state && describe_release >"$record/release" || return 1
     sync -f "$record" 2>/dev/null || :
 }
+
+# Adds a step's record to that of the earlier steps. Their times stay, so that a revert counts every write since the first of them.
+join_records() {
+    [ "$record" != "$whole_record" ] || return 0
+    if [ -f "$record/data" ] && [ -f "$whole_record/data" ]; then
+        awk -F '\t' '!seen[$1, ($2 ~ /^(invocation|wal)$/ ? $2 : $0)]++' "$whole_record/data" "$record/data" >"$record/joined" \
+            && mv "$record/joined" "$whole_record/data" || return 1
+    else
+        rm -f "$whole_record/data"
+    fi
+    awk -F '\t' 'FILENAME == ARGV[1] { owned[$2] = 1; next } !($3 in owned)' "$record/owned" "$whole_record/layout" >"$record/joined" \
+        && mv "$record/joined" "$whole_record/layout" || return 1
+    files_below "$record/packages" | in_directory "$record/packages" mv -t "$whole_record/packages" -- || return 1
+    [ ! -d "$record/dist" ] || cp -pR "$record/dist" "$whole_record/" || return 1
+    for list in added owned users changes; do cat "$record/$list" >>"$whole_record/$list" || return 1; done
+    rm -rf "$record"
+    sync -f "$whole_record" 2>/dev/null || :
+}
+
+# Saves the smallest sources first, and leaves the space that the update and its revert need. Sizes are in KiB.
+save_what_fits() {
+    list_unsaved | awk -F '\t' '
+        { row[NR] = $0; source[NR] = $4; size[$4] += $7 }
+        END { for (i = 1; i <= NR; i++) printf "%s\t%.0f\n", row[i], size[source[i]] }' | sort -t '	' -k 8,8n -k 4,4 >"$work/save-queue"
+    [ -s "$work/save-queue" ] || return 0
+    printf 'nanny-patch: saving the installed versions\n' >&2
+    find_reserve
+    make_room "$(awk -F '\t' -v size="$reserve" '{ size += $7 } END { printf "%.0f", size }' "$work/save-queue")"
+    : >"$work/too-large"
+    while [ -s "$work/save-queue" ]; do
+        spare=$(($(measure_free_space "$record") - reserve))
+        awk -F '\t' -v spare="$spare" '(size += $7) > spare + 0 { exit } { print }' "$work/save-queue" >"$work/to-save"
+        if [ -s "$work/to-save" ]; then fetch_originals; else save_if_compressible; fi
+        beyond "$work/to-save" "$work/save-queue" >"$work/save-rest"
+        mv "$work/save-rest" "$work/save-queue" || break
+        [ -s "$work/to-save" ] || break # the disk is full
+    done
+    rm -f "$work/active-services" # the download may have taken minutes
+    [ -s "$work/too-large" ] || return 0
+    needed=$(awk -F '\t' -v size="$reserve" '{ size += $7 } END { printf "%.0f", size / 1024 + 1 }' "$work/too-large")
+    names=$(awk 'NR <= 5 { printf "%s%s", (NR > 1 ? ", " : ""), $1 } END { if (NR > 5) printf " and %d more", NR - 5 }' "$work/too-large")
+    warn "The update of $names cannot be reverted, because saving the installed versions needs up to $needed MiB of free space."
+}
+
+# An archive is usually a fraction of the installed size, so the next package is tried with a limit on the size of its file.
+save_if_compressible() {
+    head -n 1 "$work/save-queue" >"$work/to-save"
+    if [ "$spare" -gt $(($(cut -f 7 "$work/to-save") / 10)) ]; then
+        (trap '' XFSZ && ulimit -f $((spare * 2)) && fetch_originals)
+    fi
+    list_to_save >>"$work/too-large"
+}
+
+list_to_save() { list_unsaved | among "$work/to-save" -; }
+
+# A package is unpacked beside its other version, one at a time. With less than 100 MiB left afterwards, the copies would expire early.
+find_reserve() {
+    total=$(awk -F '\t' '{ size += $7 } END { printf "%.0f", size }' "$record/changes")
+    reserve=$(awk -F '\t' '$7 > size + 0 { size = $7 } END { printf "%.0f", (size > 81920 ? size : 81920) + 32768 }' "$record/changes")
+    [ "$(measure_free_space "$record")" -ge $((3 * total + 2097152)) ] || reserve=$((reserve + $(measure_installation)))
+}
+
+# Prints the space for the update's remaining download and its growth. A family that knows better replaces this estimate.
+measure_installation() { echo $((total / 2)); }
 
 # For what else a family needs for its revert.
 note_package_state() { :; }
@@ -98,10 +187,11 @@ describe_changes() {
         }
         part == "described" { source[$1] = $2; size[$1] = $3; next }
         part == "before" { if ($4 == "installed") old[$1] = $3; next }
+        part == "plan" && !($1 in old) && !is_stable_update("", $3, $5) { has_unstable_successor = 1 }
         !($1 in old) || seen[$1]++ { next }
         part == "plan" { describe($1, $3, is_stable_update(old[$1] "", $3, $5) ? 1 : 0); next }
-        { describe($1, "-", 1) }' part=described "$work/described" part=before "$work/before" part=plan "$work/plan" \
-        part=removals "$work/removals"
+        { describe($1, "-", !has_unstable_successor) }' part=described "$work/described" part=before "$work/before" \
+        part=plan "$work/plan" part=removals "$work/removals"
 }
 
 # For a family whose repositories don't say whether they are stable: a fix that keeps the upstream version migrates no data.
@@ -127,7 +217,7 @@ keep_package() {
 
 print_saved_member() {
     list_unsaved | cut -f 1 | head -n 200 >"$work/unsaved"
-    printf ',"saved":{"days":%s,"missing":%s}' "$NANNY_SAVE_DAYS" "$(names_of "$work/unsaved")"
+    printf ',"saved":{"days":%s%s,"missing":%s}' "$NANNY_SAVE_DAYS" "${boot_days:+,\"boot_days\":$boot_days}" "$(names_of "$work/unsaved")"
 }
 
 # This has to happen before the update, because a service that it breaks has no processes to look at. A service runs the packages of its
@@ -138,9 +228,9 @@ list_users() {
         echo
         (set +f; printf '%s\n' /proc/[0-9]*)
     } | LC_ALL=C awk -F '\t' -v OFS='\t' '
-        function add(path, unit, role, user) {
+        function add(path, unit, role) {
             sub(/^\/usr/, "", path)
-            if ((path in owner) && !seen[owner[path], unit, role, user]++) print owner[path], unit, role, user
+            if ((path in owner) && !seen[owner[path], unit, role]++) print owner[path], unit, role
         }
         function read_last(file, pattern,   line, found) {
             while ((getline line <file) > 0) if (line ~ pattern) found = line
@@ -150,30 +240,17 @@ list_users() {
         FILENAME == ARGV[1] { sub(/^\/usr/, "", $2); owner[$2] = $1; next }
         /^Id=/ { id = substr($0, 4); next }
         /^(FragmentPath|ExecStart)=/ { words = words " " $0; next }
-        $0 == "" { for (i = split(words, word, /[ =]/); i > 0; i--) if (word[i] ~ /^\/.*\/./) add(word[i] "", id, "runs", ""); words = "" }
+        $0 == "" { for (i = split(words, word, /[ =]/); i > 0; i--) if (word[i] ~ /^\/.*\/./) add(word[i] "", id, "runs"); words = "" }
         /^\/proc\// {
             group = read_last($0 "/cgroup", "[.]service")
             if (group ~ /user[.]slice/ || !match(group, /[^\/]*[.]service/)) next
-            unit = substr(group, RSTART, RLENGTH); split(read_last($0 "/status", "^Uid:"), ids, "\t")
+            unit = substr(group, RSTART, RLENGTH)
             file = $0 "/maps"; role = "runs"; last = ""
             while ((getline line <file) > 0) {
                 if (!sub(/^[^\/]*\//, "/", line) || line == last) continue
                 last = line; sub(/ \(deleted\)$/, "", line)
-                add(line, unit, role, ids[2] ""); role = "maps"
+                add(line, unit, role); role = "maps"
             }
             close(file)
-        }' "$work/owned" -
-}
-
-# Prints type, inode and path of the directories near the top of each place for data, and of the files in which a service may keep all
-# of it. A migration that moves or converts these leaves a trace that ordinary writes don't.
-list_data_layout() {
-    for place in /var/lib /opt /var/mail /var/vmail /var/www /var/opt /srv /home /data; do
-        [ -d "$place" ] || continue
-        case $place in
-            /var/lib | /opt)
-                find_outside_system 10 "$place" 4 '(' -type d -o -type f ! -path '/*/*/*/*/*/*' ')' -printf '%y\t%i\t%p\n' ;;
-            *) find_outside_system 10 "$place" 3 -type d -printf '%y\t%i\t%p\n' ;;
-        esac
-    done 2>/dev/null | head -n 100000
+        }' "$record/owned" -
 }

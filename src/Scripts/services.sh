@@ -513,17 +513,18 @@ run_init_script() {
 read_unit() {
     properties=Names,Type,LoadState,ActiveState,SubState,Result,NRestarts,RefuseManualStop,RefuseManualStart,Transient,TriggeredBy,KillMode
     properties=$properties,MainPID,User,RootDirectory,RootImage,ExecStart,ExecStartPre,RequiredBy,BoundBy,ConsistsOf
-    properties=$properties,FragmentPath,DropInPaths,EnvironmentFiles,ExecStop,StandardInput
+    properties=$properties,FragmentPath,DropInPaths,EnvironmentFiles,ExecStop,StandardInput,ReloadResult
     case $1 in *.service | *.socket | *.target | *.mount) unit=$1 ;; *) unit=$1.service ;; esac
     timeout 30 systemctl show -p "$properties" -- "$unit" >"$notes.unit" 2>/dev/null 4<&- || return 1
     unit_names='' unit_state='' unit_step='' unit_result='' unit_restarts=0 unit_main='' unit_program='' unit_dependents=''
-    unit_obstacle='' unit_keeps_children='' unit_has_own_world=''
+    unit_obstacle='' unit_keeps_children='' unit_has_own_world='' unit_reload=success
     while IFS='=' read -r key value; do
         case $key=$value in
             Names=*) unit_names=$value ;;
             ActiveState=*) unit_state=$value ;;
             SubState=*) unit_step=$value ;;
             Result=*) unit_result=$value ;;
+            ReloadResult=?*) unit_reload=$value ;;
             NRestarts=[0-9]*) unit_restarts=$value ;;
             MainPID=*) unit_main=$value ;;
             KillMode=process | KillMode=none) unit_keeps_children=1 ;;
@@ -540,9 +541,12 @@ read_unit() {
     [ -n "$unit_state" ]
 }
 
+has_failed_reload() { [ "$unit_state" = active ] && [ "$unit_reload" != success ]; }
+
 # has_obstacle NAME: whether the unit that was read must not be restarted, by itself or with another; sets spared to the reason.
 has_obstacle() {
     spared=$unit_obstacle
+    ! has_failed_reload || spared='their last reload failed, so they might not start again'
     case $1 in *@[0-9]*-[0-9]* | *@[0-9]*-*:*) spared='they serve one connection, and end with it' ;; esac
     case $unit_has_own_world:$unit_program in
         *Root*:*) ;;
@@ -731,7 +735,6 @@ note_restarted_unit() {
 
 fail_unit() {
     timeout 30 journalctl -q -o cat -n 30 --since "@$began" -u "$service.service" >"$notes.said" 2>/dev/null 4<&-
-    words=$(last_words)
     blame=
     verdict=
     if [ "$exit_code" = 124 ] && [ "$unit_restarts" = 0 ] && [ "$unit_state" != failed ]; then
@@ -743,8 +746,8 @@ fail_unit() {
     elif [ "$unit_state" != unknown ]; then
         blame=broken
     fi
-    words=${words:-"$unit_state ($unit_result)"}
-    fail_service "$service did not start again: $words. ${verdict}See \"journalctl -u $service\"." "$blame"
+    # The message goes into notifications, so it doesn't quote the log, which can contain secrets.
+    fail_service "$service did not start again: $unit_state ($unit_result). ${verdict}See \"journalctl -u $service\"." "$blame"
 }
 
 # Whether the unit that was read has another process than before. One that a socket or the bus starts may end when it is idle.

@@ -33,13 +33,13 @@ main() {
     warn_of_idle_exclusions
     choose_command
     write_locks
-    [ -z "${NANNY_VERSIONS:-}" ] || pin_versions
     refresh_lists
     find_advising
     [ -z "$security_only" ] || need_advisories
     look_for_gaps
     find_fixes
     find_pending
+    [ -z "${NANNY_VERSIONS:-}" ] || pin_versions
     make_plan
     [ -z "$only" ] || refuse_beyond "$work/needed" 'zypper cannot install the named packages alone.'
     warn_of_idle_names
@@ -47,6 +47,7 @@ main() {
     refuse_removals
     note_cves
     cp "$work/replaced" "$work/autoremovals"
+    refuse_held_versions
     hold_to_plan
     settle_download
     save_previous_versions
@@ -98,6 +99,12 @@ write_locks() {
         { cat "$work/zypp.conf" && printf '\n[main]\nlocksfile.path = %s\nlocksfile.apply = true\n' "$work/$list"; } >"$work/$list.conf" \
             2>"$errors" || fail_to_write 'the list of held packages'
     done
+}
+
+lock_superseded() {
+    write_locks
+    awk '{ printf "\ntype: package\nmatch_type: exact\ncase_sensitive: on\nsolvable_name: %s\nversion: == %s\n", $1, $2 }' \
+        "$work/superseded" >>"$work/locks" 2>"$errors" || fail_to_write 'the list of held packages'
 }
 
 pin_versions() {
@@ -367,6 +374,8 @@ find_pending() {
     pending "$work/nolocks" >"$work/all"
     if grep -qs '^[^#]' "$work/theirs"; then pending "$work/theirs"; else cat "$work/all"; fi >"$work/allowed"
     [ "$command" = dup ] || refuse_next_release 'as the release in the addresses in /etc/zypp/repos.d.'
+    lift_version_holds cat "$work/allowed"
+    [ ! -s "$work/superseded" ] || lock_superseded
     matched "$work/all" >"$work/excluded"
     [ -z "$only" ] || among "$work/before" "$work/all" | beyond "$work/named" - >>"$work/excluded"
 }

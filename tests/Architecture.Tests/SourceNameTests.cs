@@ -24,6 +24,9 @@ public sealed partial class SourceNameTests
 
         // The name of a failed probe on the wire, spelled like the source. The agent compares no source's name.
         "Health/Checks/CheckText.cs: \"application\"",
+
+        // The name of the distribution's package that a stopped unit runs.
+        "Health/Comparisons/StopRule.cs: \"podman\"",
     ];
 
     [Fact]

@@ -20,6 +20,8 @@ public sealed class DeviceTests(Installation installation)
         await tab.Page.HasNoViolation();
         Assert.False(await tab.IsTooWide(), "It is wider than the phone.");
 
+        // The next page reloads itself every few seconds, which would interrupt the accessibility check.
+        await tab.Page.AddInitScriptAsync("navigation.addEventListener('navigate', event => event.preventDefault())");
         await Answer(tab.Page, Person.Administrator.Name, Person.Password, "Approve");
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading)).ToHaveTextAsync("phone-01 is approved");
         await tab.Page.HasNoViolation();

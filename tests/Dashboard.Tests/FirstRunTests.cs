@@ -92,7 +92,7 @@ public sealed class FirstRunTests
         (await admin.PostLikeCurl("/api/schedules", """{"name":"more","action":"campaign","when":"third Friday 03:00"}""")).Is(201);
         await tab.Visit("/");
         var row = page.GetByRole(AriaRole.Region, new() { Name = "Open offers" });
-        await Expect(row).ToContainTextAsync("1 offer: Remove old kernels");
+        await Expect(row).ToContainTextAsync("2 offers: Remove old kernels");
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "State of the fleet" })).ToBeVisibleAsync();
         await row.GetByRole(AriaRole.Button, new() { Name = "Review" }).ClickAsync();
         await Expect(row.GetByLabel("Update 1 VM")).Not.ToBeCheckedAsync();
@@ -134,7 +134,7 @@ public sealed class FirstRunTests
         await page.GetByLabel("Weekday").SelectOptionAsync("Saturday");
         await page.GetByLabel("Time of day").FillAsync("23:30");
         await page.GetByLabel("Time zone").FillAsync("UTC");
-        await page.GetByLabel("Then reboot guests").CheckAsync();
+        await page.GetByLabel("After the weekly update, reboot guests").CheckAsync();
         await Button("Set up").ClickAsync();
         await AwaitSchedules("UTC");
 
@@ -160,7 +160,7 @@ public sealed class FirstRunTests
             times => times.SetEquals(
             [
                 $"every Saturday at 23:30 {zone}", $"first Friday at 23:30 {zone}", $"every Sunday at 00:30 {zone}",
-                $"every day at 21:30 {zone}",
+                $"every day at 21:30 {zone}", $"every day at 19:30 {zone}",
             ]),
             $"the schedules in {zone}");
     }

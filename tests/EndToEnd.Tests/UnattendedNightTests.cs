@@ -13,6 +13,7 @@ public sealed class UnattendedNightTests
         "outages-repaired-or-reported", "good-updates-rolled-back", "fault-free-nights-left-down", "lasting-outages",
         "good-updates-not-installed", "nights-not-finished", "acknowledged-writes-lost", "bad-updates-repaired",
         "bad-versions-installed-twice", "guests-left-off", "host-damage-not-reported", "good-host-updates-not-finished",
+        "owners-jobs-spoiled", "owners-jobs-run",
     ];
 
     [Fact]
@@ -32,7 +33,7 @@ public sealed class UnattendedNightTests
     {
         string[] totals = ["guests updates-left", "guests outdated-machines", "hosts updates-left", "hosts outdated-machines"];
 
-        var output = await Play("--nights", "1", "--seed", "3012", "--with", rival);
+        var output = await Play("--nights", "1", "--seed", "3012", "--with", rival, "--jobs", "no");
 
         Assert.True(totals.All(total => output.Contains($"total {total} 0\n", StringComparison.Ordinal)), output);
     }

@@ -66,7 +66,7 @@ public sealed class CheckTextTests
         var before = Look(
             "@boot\t1\nsite on port 80\nsite wiki.lan on port 80\n@static-route\t10.8.0.0/24\n" + Unit() + Unit(id: "ann/sync.service"));
 
-        var order = OlderAgents.RemoveUnknownChecks(new(new(), "admin") { Before = before.Results.ToProbes() });
+        var order = OlderAgents.RemoveUnknownChecks(new(new(), "admin") { Before = before.Results.ToProbes() }, _ => false);
 
         Assert.Equal(["guest", "site on port 80", "unit shop.service"], order.Before!.Select(result => result.Name));
     }

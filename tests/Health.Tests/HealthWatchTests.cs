@@ -3,6 +3,7 @@ using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Health.Observations;
 using NannyOrleans.Protocol.Protections;
 using static NannyOrleans.Health.Tests.Facts;
+using static NannyOrleans.Health.Tests.Watching;
 
 namespace NannyOrleans.Health.Tests;
 
@@ -134,13 +135,13 @@ public sealed class HealthWatchTests
         Assert.Equal([Shop], restarted.Outcome.ListWatched()!);
     }
 
-    // A timer, a socket, another unit or a watchdog may start it again, and a look does not show all of these.
     [Theory]
-    [InlineData("exit-code")]
-    [InlineData("start-limit-hit")]
-    public void A_service_at_its_start_limit_gets_its_tries_and_is_well_if_something_starts_it_again(string result)
+    [InlineData("failed", "", "shop.socket", "")]
+    [InlineData("failed", "", "", "queued")]
+    [InlineData("activating", "auto-restart", "", "")]
+    public void A_failed_service_gets_its_tries_if_systemd_may_start_it_again(string state, string subState, string trigger, string flags)
     {
-        var givenUp = Unit("failed", result, restarts: 5);
+        var givenUp = Unit(state, "exit-code", restarts: 5, subState: subState, triggeredBy: trigger, flags: flags);
         var revived = Watch(Old, seconds => seconds < 50 ? givenUp : Unit(run: "newer", age: seconds - 50) + Port(8080));
         Assert.Equal("well", Verdict(revived.Outcome));
         Assert.Equal((8, "evidence"), Summary(Watch(Old, _ => givenUp, new() { Tries = 3 })));
@@ -262,7 +263,7 @@ public sealed class HealthWatchTests
 
     [Fact]
     public void A_busy_guest_does_not_excuse_a_failed_service() =>
-        Assert.Equal((59, "evidence"), Summary(Watch(Old + Site, now => Unit("failed") + Load(now, now * 100) + BadSite)));
+        Assert.Equal((5, "evidence"), Summary(Watch(Old + Site, now => Unit("failed") + Load(now, now * 100) + BadSite)));
 
     [Fact]
     public void A_site_that_comes_and_goes_is_worse_and_blames_no_update() =>
@@ -349,40 +350,11 @@ public sealed class HealthWatchTests
     public void An_answer_that_is_cut_off_or_lacks_the_units_is_none(string output) =>
         Assert.Throws<FormatException>(() => FactSheet.Parse(output));
 
-    private static (int Seconds, HealthOutcome Outcome) Watch(
-        string before, Func<int, string> life, Protection? policy = null, bool boots = false) =>
-        Watch(new HealthWatch(Look(before).Results, policy ?? new()) { IsBooting = boots }, life);
-
-    private static (int Seconds, HealthOutcome Outcome) Watch(HealthWatch watch, Func<int, string> life)
-    {
-        for (var seconds = 2; seconds < 3600; seconds += 3)
-        {
-            if (watch.Take(Look(life(seconds)), TimeSpan.FromSeconds(seconds)) is { } outcome)
-            {
-                return (seconds, outcome);
-            }
-        }
-
-        throw new InvalidOperationException("The health checks have no answer after an hour.");
-    }
-
     private static HealthOutcome Later(IReadOnlyList<string> probes, bool isWorse, string now) =>
         new FollowUpComparison(FollowUp(Old, probes, isWorse)).Judge(Look(now));
-
-    private static ProtectionOrder FollowUp(string before, IReadOnlyList<string> checks, bool isWorse) =>
-        new(new(), "admin") { Before = Look(before).Results.ToProbes(), Look = new(checks, isWorse) };
 
     private static string Nat(int rules) => $"@firewall-read\n@firewall\tip nat POSTROUTING\t{rules}\tnat\n";
 
     private static string Named(string ofWiki, string ofShop) =>
         $"site wiki.lan on port 443\t{ofWiki}\nsite shop.lan on port 443\t{ofShop}\n";
-
-    private static (int, string) Summary((int Seconds, HealthOutcome Outcome) watched) => (watched.Seconds, Verdict(watched.Outcome));
-
-    private static string Verdict(HealthOutcome outcome) => outcome switch
-    {
-        { Failed: [] } => "well",
-        { Doubt: null } => "evidence",
-        _ => "doubt",
-    };
 }

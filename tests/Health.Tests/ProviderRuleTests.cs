@@ -46,6 +46,19 @@ public sealed class ProviderRuleTests
     public void A_bad_answer_alone_is_no_evidence_after_its_backend_was_restarted() =>
         Assert.Contains("db, which was changed in the same run", ProviderRule.FindDoubt([BadSite], [Observe(Updated, Restarted)]));
 
+    [Fact]
+    public void A_provider_that_is_healthy_now_prevents_a_rollback_but_no_repair()
+    {
+        var recovered = Observe(Updated, Restarted) with { WasChangedMeanwhile = true };
+        Assert.NotNull(ProviderRule.FindDoubt([FailedUnit], [recovered]));
+        Assert.Null(ProviderRule.FindReasonToWait([FailedUnit], [recovered]));
+        Assert.Null(ProviderRule.FindReasonToWait([BadSite], [recovered]));
+
+        Assert.NotNull(ProviderRule.FindReasonToWait([FailedUnit], [recovered with { IsChangingNow = true }]));
+        Assert.NotNull(ProviderRule.FindReasonToWait([FailedUnit], [recovered with { Observed = null }]));
+        Assert.NotNull(ProviderRule.FindReasonToWait([FailedUnit], [recovered, Observe(Updated, Unit("failed"))]));
+    }
+
     [Theory]
     [InlineData("", "worker shop")] // it has lost its connection, behind the web server that holds the port
     [InlineData("@client\tworker.service\n", "shop")]

@@ -39,6 +39,18 @@ public sealed class GoldenTests
             StartStopped = true,
             WaitSeconds = 900,
         }),
+        ["job.patch-guest.holds.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.Apply, ["nginx"], Script)
+        {
+            HeldVersions = ["nginx=2"],
+            BlockedVersions = ["nginx=2"],
+            SaveDays = 3,
+            SaveUntilBootDays = 35,
+            HealthyBootAt = Noon,
+        }),
+        ["job.patch-guest.repair.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.Apply, [], Script)
+        {
+            Revert = new(Id) { IsAutomatic = true, IsContinued = true, OnlyRestarts = true },
+        }),
         ["job.patch-guest.gentle.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.DryRun, [], Script)
         {
             Gentle = true,
@@ -251,6 +263,23 @@ public sealed class GoldenTests
         {
             Host = new() { HasUnfinishedPackages = true },
         }),
+        ["inventory.boot.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "pve1", null, null, null, null, [])
+        {
+            Host = new()
+            {
+                Interfaces = ["vmbr0"],
+                Boot = new([new("7.0.14-1-pve", IsComplete: false, IsOurs: true)])
+                {
+                    Kernel = "7.0.14-1-pve",
+                    Fault = "it has no initrd",
+                    Unknown = "packages are being installed",
+                    OwnersPin = "6.17.4-1-pve",
+                },
+            },
+            TakeDown = new([]) { UnfitKernels = new Dictionary<string, string> { ["6.8.12-1-pve"] = "its ZFS module can't be read" } },
+        }),
+        ["job.remove-kernel.json"] =
+            (typeof(Job), new RemoveKernel(JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9"), 3600, "7.0.14-1-pve") { IsAutomatic = true }),
         ["inventory.due-backup.json"] = (typeof(Inventory), new Inventory(Noon, "0.1.0", "pve1", null, null, null, null, [])
         {
             Host = new() { DueBackup = "the backup job nightly is due at 01:00 UTC" },

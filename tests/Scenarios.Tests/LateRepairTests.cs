@@ -43,6 +43,7 @@ public sealed class LateRepairTests : IAsyncLifetime
 
         await fleet.RunNow(schedule);
         await fleet.Until(() => Task.FromResult(jobs.Count), count => count is 2, "the repair");
+        Assert.StartsWith("An automatic repair is still to come", Assert.Single(await fleet.OpenAlerts("patch-failed")).Cure);
         await fleet.Restart();
         mayEnd.SetResult();
         await fleet.Until(ListHeld, held => held is "libssl", "the narrow hold");

@@ -72,6 +72,25 @@ public sealed class NodeApprovalTests : IAsyncLifetime
         Assert.Equal("3 rebooted", RunSummary.Of(await fleet.Run(schedule, window)).Text);
     }
 
+    [Theory]
+    [InlineData(true, "openssl", 3)]
+    [InlineData(true, "proxmox-kernel-7.0.14-1-pve-signed", 0)]
+    [InlineData(false, "curl", 0)]
+    public async Task An_approval_of_the_downtime_covers_newer_versions(bool acceptsNewer, string published, int gotIt)
+    {
+        fleet.Publish("openssl");
+        var (schedule, window) = await Plan(RebootPolicy.IfNeeded, acceptsNewer);
+        var run = await fleet.Run(schedule, window, RunStatus.AwaitingApproval);
+        await fleet.Grains.RunsOf(schedule).Answer(run.Id, isApproved: true, "admin");
+        fleet.Publish(published);
+
+        await fleet.SetClockTo(window);
+        await fleet.Run(schedule, window);
+
+        var version = fleet.Published.Last().Version;
+        Assert.Equal(gotIt, fleet.Done.Count(work => work.Installed.GetValueOrDefault(published) == version));
+    }
+
     [Fact]
     public async Task A_node_that_could_not_be_checked_is_not_passed_over_silently()
     {
@@ -113,12 +132,12 @@ public sealed class NodeApprovalTests : IAsyncLifetime
     private void Report(InProcessAgent agent, Func<HostSeen, HostSeen> change) =>
         agent.Host.Says = report => report with { Host = change(report.Host! with { PendingUpdates = 0, PackageListsAt = fleet.Now }) };
 
-    private async Task<(Schedule Schedule, DateTimeOffset Window)> Plan(RebootPolicy reboot)
+    private async Task<(Schedule Schedule, DateTimeOffset Window)> Plan(RebootPolicy reboot, bool acceptsNewer = false)
     {
         var schedule = await fleet.Add(fleet.Nightly("hosts") with
         {
             Action = ScheduleAction.Campaign,
-            Campaign = new CampaignOrder(PatchMode.Apply, "admin") { Reboot = reboot },
+            Campaign = new CampaignOrder(PatchMode.Apply, "admin") { Reboot = reboot, AcceptNewerVersions = acceptsNewer },
             When = "first Saturday at 03:00",
             ApprovalLead = TimeSpan.FromHours(18),
         });

@@ -1,4 +1,6 @@
 using System.Text.Json;
+using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Guests;
@@ -7,6 +9,7 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Compliance;
+using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
@@ -24,25 +27,29 @@ namespace NannyOrleans.Scenarios.Tests;
 /// </summary>
 public sealed class OutcomeTests : IAsyncLifetime
 {
-    // The alert and the ring are those after a further night, in which the test schedule has run again.
+    // The alert and the ring are those after a further night, in which the test schedule has run again. "down" holds on both mornings.
     private const string Table = """
-    outcome             | group   | campaign | run                                  | alert              | ring           | report
-    watching            | goes on | waits    | 3 updated                            |                    | installs       | Good
-    good                | goes on | goes on  | 3 updated                            |                    | installs       | Good
-    incomplete          | goes on | goes on  | 2 updated, 1 failed                  | security-left-open | installs       | Incomplete
-    failed              | stops   | halts    | 1 updated, 1 failed, 1 skipped       | no-space           | ring-stopped   | Failed
-    worse               | stops   | halts    | 1 updated, 1 became unhealthy, 1 skipped | probe-failed       | ring-stopped   | Worse
-    rolled back         | stops   | halts    | 1 updated, 1 failed, 1 skipped       | rolled-back        | not-tested-yet | RolledBack
-    reverted            | stops   | halts    | 1 updated, 1 failed, 1 skipped       | reverted           | not-tested-yet | RolledBack
-    rolled back by hand | stops   | halts    | 1 updated, 1 rolled back, 1 skipped  |                    | not-tested-yet | RolledBack
-    accepted            | stops   | goes on  | 2 updated, 1 skipped                 |                    | installs       | Accepted
-    plan changed        | stops   | halts    | 1 updated, 2 skipped                 | plan-changed       | installs       | PlanChanged
-    cancelled           | goes on | halts    | 2 updated, 1 skipped                 |                    | installs       | Cancelled
+    outcome             | group   | campaign | run                               | alert              | ring           | report      | down
+    watching            | goes on | waits    | 3 updated                         |                    | installs       | Good        |
+    good                | goes on | goes on  | 3 updated                         |                    | installs       | Good        |
+    incomplete          | goes on | goes on  | 2 updated, 1 failed               | security-left-open | installs       | Incomplete  |
+    failed              | stops   | halts    | 1 updated, 1 failed, 1 skipped    | no-space           | ring-stopped   | Failed      |
+    worse               | stops   | halts    | 1 updated, 1 became unhealthy, 1 skipped | probe-failed  | ring-stopped   | Worse       | db
+    rolled back         | stops   | halts    | 1 updated, 1 failed, 1 skipped    | rolled-back        | not-tested-yet | RolledBack  |
+    reverted            | stops   | halts    | 1 updated, 1 failed, 1 skipped    | reverted           | not-tested-yet | RolledBack  |
+    futile rollback     | stops   | halts    | 1 updated, 1 failed, 1 skipped    | probe-failed       | ring-stopped   | RolledBack  | db
+    futile revert       | stops   | halts    | 1 updated, 1 failed, 1 skipped    | probe-failed       | ring-stopped   | Worse       | db
+    failed reload       | stops   | halts    | 1 updated, 1 failed, 1 skipped    | reload-failed      | ring-stopped   | Worse       |
+    rolled back by hand | stops   | halts    | 1 updated, 1 rolled back, 1 skipped |                    | not-tested-yet | RolledBack  |
+    accepted            | stops   | goes on  | 2 updated, 1 skipped              |                    | installs       | Accepted    |
+    plan changed        | stops   | halts    | 1 updated, 2 skipped              | plan-changed       | installs       | PlanChanged |
+    cancelled           | goes on | halts    | 2 updated, 1 skipped              |                    | installs       | Cancelled   |
     """;
 
     private const string Shop = "unit shop.service";
     private static readonly ProbeResult[] Before = [new("guest"), new(Shop)];
     private static readonly ProbeResult[] Dead = [new(Shop, "failed: exit-code")];
+    private static readonly ProbeResult[] FailedReload = [new("reload of shop", "it failed")];
 
     private readonly TaskCompletionSource<bool> cacheMayEnd = new();
     private InProcessFleet fleet = null!;
@@ -60,6 +67,13 @@ public sealed class OutcomeTests : IAsyncLifetime
     }
 
     private static string[][] Cells => [.. Table.Split('\n').Select(line => line.Split('|', StringSplitOptions.TrimEntries))];
+
+    private ProbeResult[] Failing => outcome switch
+    {
+        "worse" or "accepted" or "futile rollback" or "futile revert" => Dead,
+        "failed reload" => FailedReload,
+        _ => [],
+    };
 
     public async ValueTask InitializeAsync() => fleet = await InProcessFleet.Start();
 
@@ -98,9 +112,11 @@ public sealed class OutcomeTests : IAsyncLifetime
         var group = fleet.Done.Any(work => work.Name is "web") ? "goes on" : "stops";
         await Later(TimeSpan.FromMinutes(1));
         var run = (await fleet.Grains.RunsOf(test).Runs(1))[0].Text;
+        await AssertAllAgreeOnDown(test, Expected("down"));
 
         await Later(TimeSpan.FromDays(1));
         await fleet.RunNow(test);
+        await AssertAllAgreeOnDown(test, Expected("down"));
         await Later(TimeSpan.FromDays(2));
         await fleet.SearchForAlerts();
         var alerts = (await fleet.Grains.GetGrain<IAlertsGrain>(0).List(new(null, 0, 100) { IsOpen = true })).Items;
@@ -158,6 +174,45 @@ public sealed class OutcomeTests : IAsyncLifetime
         Assert.Equal("installs", await Ring(production));
     }
 
+    [Theory]
+    [InlineData("futile rollback")]
+    [InlineData("futile revert")]
+    public async Task An_update_that_was_undone_in_vain_is_installed_again_once_its_guest_has_recovered(string row)
+    {
+        await Build(row, GuestType.Lxc);
+        var test = await fleet.Add(fleet.Nightly("test") with { When = "0 0 1 1 *", Filter = "name=='db'" });
+        await fleet.End(await fleet.Install("db"));
+        Assert.Equal(["db still-worse"], (await fleet.RunNow(test)).Ends());
+        await AssertAllAgreeOnDown(test, "db");
+
+        outcome = "good";
+        await Later(TimeSpan.FromDays(1));
+        await fleet.Until(() => fleet.Machine("db"), guest => FollowUpProbes.WatchOf(guest) is null, "the recovery");
+        await fleet.RunNow(test);
+
+        Assert.True(hasShop);
+        await AssertAllAgreeOnDown(test, "");
+    }
+
+    // The attention list, and with it the headline of nannyctl status, is built from the same rows: see NeedsTests.
+    private async Task AssertAllAgreeOnDown(Schedule schedule, string expected)
+    {
+        await fleet.SearchForAlerts();
+        fleet.Watches = false;
+        var rows = (await fleet.Grains.List(new(null, "name", 100, Deleted: false), Sight.All)).Rows;
+        var status = string.Join(' ', rows.Where(row => row.IsDown).Select(AgentRow.NameOf));
+
+        var alerts = (await fleet.Grains.GetGrain<IAlertsGrain>(0).List(new(null, 0, 100) { IsOpen = true })).Items;
+        var outages = alerts.Where(alert => alert.IsOutage).Select(alert => rows.Single(row => row.Id == alert.Machine));
+        var alerted = string.Join(' ', outages.Select(AgentRow.NameOf));
+
+        var runs = fleet.Grains.RunsOf(schedule);
+        var lastRun = await runs.Find((await runs.Runs(1))[0].Id);
+        var report = (await fleet.Grains.ReadResults(Sight.All)).Build([lastRun!]);
+        var reported = string.Join(' ', report.Lines.Where(line => line.Topic is ReportTopic.Down).Select(line => line.Machines));
+        Assert.Equal((expected, expected, expected), (status, alerted, reported));
+    }
+
     private string Expected(params string[] columns)
     {
         var row = Cells.Single(cells => cells[0] == outcome);
@@ -167,7 +222,7 @@ public sealed class OutcomeTests : IAsyncLifetime
     private async Task Build(string row, GuestType type)
     {
         outcome = row;
-        fleet.Capabilities = [Capability.Protection, Capability.Aftercare];
+        fleet.Capabilities = [Capability.Protection, Capability.Aftercare, Capability.ServiceChecks];
         var subject = Guest("db") with { Type = type, SmbiosUuid = type is GuestType.Qemu ? $"{Guid.NewGuid()}" : null };
         db = subject.Vmid;
         cluster = await fleet.AddCluster(1, subject, Guest("cache"), Guest("web"), Guest("prod"));
@@ -236,11 +291,11 @@ public sealed class OutcomeTests : IAsyncLifetime
                 return done with { Evidence = new() { Snapshot = Snapshot(protect.Update) } };
             case RollBackGuest:
                 hasShop = false;
-                return done with { Evidence = new() { RolledBack = true, StillFailing = [] } };
+                return done with { Evidence = new() { RolledBack = true, StillFailing = Failing } };
             case { Protection.Look: not null } when outcome is "watching":
                 return done with { Outcome = JobOutcome.Failed, Code = JobCode.Locked };
             default:
-                return done with { Evidence = new() { StillFailing = outcome is "worse" or "accepted" ? Dead : [] } };
+                return done with { Evidence = new() { StillFailing = Failing } };
         }
     }
 
@@ -269,6 +324,24 @@ public sealed class OutcomeTests : IAsyncLifetime
         {
             hasShop = job is not PatchGuest;
             evidence = evidence with { Failed = Dead, Watched = null, RolledBack = job is PatchGuest };
+        }
+
+        if (outcome is "futile rollback")
+        {
+            hasShop = job is not PatchGuest;
+            evidence = evidence with { Failed = Dead, Watched = null, RolledBack = !hasShop, StillFailing = hasShop ? null : Dead };
+        }
+
+        if (outcome is "futile revert")
+        {
+            hasShop = false;
+            var repair = new RepairReport(["shop"], [new("shop", "1", "0", IsHeld: false)]);
+            evidence = evidence with { Failed = Dead, Watched = null, Repair = repair, NoRollback = "it has written data" };
+        }
+
+        if (outcome is "failed reload")
+        {
+            evidence = evidence with { Failed = FailedReload, Watched = null, NoRollback = "it might not start again" };
         }
 
         if (outcome is "reverted")

@@ -140,15 +140,61 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     [Fact]
     public async Task An_update_that_the_rollback_clears_or_that_is_in_doubt_holds_nothing()
     {
+        failing = Dead;
         afterUpdate = new() { Before = Before, Failed = Dead, RolledBack = true, StillFailing = Dead };
         Assert.EndsWith("No package is held.", (await fleet.End(await fleet.Install("web"))).Failure!.Message);
         var alert = Assert.Single(await fleet.OpenAlerts("patch-failed"));
-        Assert.DoesNotContain("held", alert.Cure);
-        Assert.True(alert.IsOutage);
+        Assert.StartsWith("The rollback did not help", alert.Cure);
+        Assert.Equal((JobCode.ProbeFailed, true, true), (alert.Code, alert.IsOutage, alert.StillFails));
+
+        // The next night would install the same packages successfully, because checks that already fail don't count.
+        await fleet.Until(() => fleet.Machine("web"), found => FollowUpProbes.WatchOf(found) is { IsWorse: true }, "the mark");
+        Assert.Equal(["web still-worse"], (await fleet.RunNow(await fleet.Add(fleet.Nightly()))).Ends());
         fleet.Publish("libtls");
         afterUpdate = new() { Before = Before, Failed = Dead, InDoubt = true };
         Assert.Equal("probe-failed", (await fleet.End(await fleet.Install("web"))).Failure!.Code);
         Assert.Empty(await Held());
+    }
+
+    [Fact]
+    public async Task A_failed_reload_becomes_an_outage_only_when_its_service_goes_down()
+    {
+        failing = [new("reload of shop", "it failed")];
+        afterUpdate = new() { Before = Before, Failed = failing };
+        await fleet.End(await fleet.Install("web"));
+        var reload = Assert.Single(await fleet.OpenAlerts("patch-failed"));
+        Assert.DoesNotContain("is down", reload.Text);
+
+        failing = Dead;
+        await Later(TimeSpan.FromMinutes(2));
+
+        var outage = (await fleet.Until(() => fleet.OpenAlerts("patch-failed"), open => open[0].IsOutage, "the outage"))[0];
+        Assert.Equal(reload.Id, outage.Id);
+        Assert.EndsWith("web is down. Health checks fail: shop.service failed: exit-code.", outage.Text);
+    }
+
+    [Fact]
+    public async Task A_node_that_could_not_reload_a_service_is_not_down_and_is_offered_the_revert()
+    {
+        var node = (await fleet.Machine("web")).Node.Name;
+        failing = [new("reload of pveproxy", "it failed")];
+        fleet.Probes = (_, job) => job is PatchJob ? new() { Before = Before, Failed = failing } : new() { StillFailing = failing };
+        await fleet.End(await fleet.Install($"{node}"));
+
+        var alert = Assert.Single(await fleet.OpenAlerts("patch-failed"));
+
+        Assert.DoesNotMatch("is down|roll", $"{alert.Text} {alert.Cure}");
+        Assert.EndsWith($"nannyctl revert {node}", alert.Cure);
+    }
+
+    [Fact]
+    public async Task No_repair_is_promised_where_none_can_start()
+    {
+        failing = Dead;
+        await fleet.End(await fleet.Install("web"));
+        await Later(TimeSpan.FromMinutes(2));
+
+        Assert.StartsWith("Fix it", Assert.Single(await fleet.OpenAlerts("patch-failed")).Cure);
     }
 
     [Fact]
@@ -167,7 +213,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         var released = await AlertWhen(alert => alert.Text != held.Text, "the release in the alert");
         Assert.DoesNotMatch("held|release", $"{released.Text} {released.Cure}");
         Assert.Equal(held.Subjects, released.Subjects);
-        Assert.Equal(held with { Text = released.Text, Groups = released.Groups, Subjects = released.Subjects }, released);
+        Assert.Equal(held with { Text = released.Text, HeldCount = 0, Groups = released.Groups, Subjects = released.Subjects }, released);
 
         Task<Alert> AlertWhen(Func<Alert, bool> isSo, string what) =>
             fleet.Until(async () => Assert.Single(await fleet.OpenAlerts("patch-failed")), isSo, what);
@@ -240,7 +286,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     {
         foreach (var agent in fleet.Agents)
         {
-            agent.Host.Capabilities = [Capability.Protection, Capability.Aftercare];
+            agent.Host.Capabilities = [Capability.Protection, Capability.Aftercare, Capability.ServiceChecks];
         }
 
         await fleet.ConnectHosts();

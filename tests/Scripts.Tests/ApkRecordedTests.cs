@@ -26,6 +26,17 @@ public sealed class ApkRecordedTests
         Assert.Null(found.Fetched);
     }
 
+    [Fact]
+    public async Task A_held_package_is_planned_in_its_next_version()
+    {
+        await using var machine = await Machine("3.0.6", "dry-run");
+        await machine.Succeed("cd /rec; mv 07 08; mv 06 07; mv 05 06; mv 04 05; cp 07 04"); // what is pending is also asked first
+        var script = $"NANNY_HELD_VERSIONS=lab-web=1.20.0-r1\n{CatalogueScript.Of("apk")}";
+        await using var run = machine.StartScript(script, "--dry-run", "--exclude", "lab-web");
+
+        Assert.Equal(All, PatchRun.Of(await run.End(), "apk").Succeeded().Changes);
+    }
+
     // apk pads the number of a change to the width of their count: (  1/100). This is written as commit.c of both versions prints it.
     [Theory]
     [InlineData(9)]

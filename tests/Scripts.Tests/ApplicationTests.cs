@@ -268,6 +268,27 @@ public sealed class ApplicationTests
     }
 
     [Fact]
+    public async Task A_helper_script_is_not_run_again_on_the_copy_that_its_failed_run_has_left()
+    {
+        await using var machine = await WithHelper("""
+            [ -e /opt/saved ] || cp /srv/pages /opt/saved
+            [ -e /online ] || { echo 'Download failed'; exit 1; }
+            echo 2.0 >~/.my-wiki; mv /opt/saved /srv/pages
+            """);
+        machine.Write("/srv/pages", "last week");
+        await Run(machine, [Newer]);
+        machine.Write("/srv/pages", "today");
+        machine.Write("/online", "");
+
+        var refused = (await Run(machine, [Newer]))["applications"]![0]!;
+
+        Assert.Equal(("today", "newer failed-run-leftovers"), (machine.Read("/srv/pages"), $"{refused["state"]} {refused["left_alone"]}"));
+        Assert.Contains("/opt/saved", $"{refused["reason"]}", StringComparison.Ordinal);
+        await machine.Succeed("mv /opt/saved /srv");
+        Assert.Equal(("1.0 2.0", "today"), (Change(await Run(machine, [Newer])), machine.Read("/srv/pages")));
+    }
+
+    [Fact]
     public async Task A_build_that_fails_after_its_version_was_written_is_broken_and_is_built_again()
     {
         await using var machine = await WithHelper("grep 2.0 ~/.my-wiki && exit; clear && echo 2.0 >~/.my-wiki; test -e /builds");

@@ -128,15 +128,140 @@ public sealed class AptRevertTests
 
     [Fact]
     [Long]
-    public async Task Data_that_an_update_has_moved_is_reported_as_migrated()
+    public async Task A_database_on_another_machine_is_found_in_the_usual_configuration_formats()
+    {
+        Dictionary<string, string> remote = new()
+        {
+            ["php"] = "define('DB_HOST', 'db.example');",
+            ["ini"] = "[database]\nHOST = db.example:5433",
+            ["dsn"] = "URL=user=app host=db.example dbname=app",
+            ["url"] = "url: \"mysql://app:se@cret@db.example/app\"",
+        };
+        var all = new Dictionary<string, string>(remote) { ["local"] = "# DBHost=db.example\nDBHost=127.0.0.1\n[mail]\nhost=mx.example" };
+        await using var machine = await DebianMachine.Start();
+        await machine.Install([.. all.Keys.Select(name => new Package(name, "1"))]);
+        await machine.Publish([.. all.Keys.Select(name => new Package(name, "2"))]);
+        foreach (var (name, configuration) in all)
+        {
+            machine.Write($"/etc/{name}/settings", configuration);
+        }
+
+        await Update(machine);
+        var survey = await RevertRun.Start(machine, RevertRun.Survey);
+
+        Assert.All(remote.Keys, name => Assert.EndsWith("its database at db.example.", survey.FindRisk(name)));
+        Assert.Null(survey.FindRisk("local"));
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("/var/lib/web/store/items", "cd /var/lib; mv web/store web/store-v2", "/var/lib/web/store")]
+    [InlineData("/srv/mail/index.db", "cd /srv/mail; mv index.db index-v2.db", "/srv/mail/index.db")]
+    public async Task Moved_data_blocks_only_the_package_that_it_belongs_to(string file, string move, string moved)
     {
         await using var machine = await DebianMachine.Start();
-        await machine.Install(new Package("web", "1"));
-        machine.Write("/var/lib/web/store/items", "old format");
-        await machine.PublishIn(Stable, new Package("web", "2") { PostInstall = "mv /var/lib/web/store /var/lib/web/store-v2" });
+        await machine.Install(new("web", "1"), new("metrics", "1"));
+        machine.Write(file, "old format");
+        await machine.Succeed("mkdir -p /data/downloads/Show.S01E01 /var/lib/metrics/01JGQ7ZKXW3M5T8VBN2C4D6EFA");
+        await machine.PublishIn(Stable, new("web", "2") { PostInstall = move }, new("metrics", "2"));
+        await Update(machine);
+        Assert.Equal(moved, (string?)(await RevertRun.Start(machine, RevertRun.ReleasedSurvey)).Document["migrated"]);
+        await machine.Succeed("""
+            cd /data/downloads; mv Show.S01E01 /mnt; mkdir Show.S01E02
+            cd /var/lib/metrics; rmdir 01*; mkdir 01JGQ9ABCW3M5T8VBN2C4D6EFB
+            """);
+
+        var survey = await RevertRun.Start(machine, RevertRun.Survey);
+
+        Assert.Contains($"{moved} was moved", survey.FindRisk("web"));
+        Assert.Null(survey.FindRisk("metrics"));
+
+        // A record of 0.1.0 doesn't say whose data is where.
+        await machine.Succeed($"cd {RevertRun.Record}; rm data owned");
+        Assert.NotNull((await RevertRun.Start(machine, RevertRun.Survey)).FindRisk("metrics"));
+        Assert.Equal("metrics reverted, web updated", (await Revert(machine, "metrics")).States);
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("a", "b", "a")]
+    [InlineData("b", "a", "b")]
+    [InlineData("a", "b", "b")]
+    public async Task A_program_that_has_moved_to_another_package_survives_the_revert(string from, string to, string named)
+    {
+        await using var machine = await DebianMachine.Start();
+        await machine.Install(new(from, "1") { Ships = "/usr/bin/tool" }, new(to, "1"));
+        var successor = new Package(to, "2") { Ships = "/usr/bin/tool", Fields = $"Breaks: {from} (<< 2)\nReplaces: {from} (<< 2)" };
+        await machine.PublishIn(Stable, new(from, "2"), successor);
         await Update(machine);
 
-        Assert.Equal("/var/lib/web/store", (string?)(await RevertRun.Start(machine, RevertRun.Survey)).Document["migrated"]);
+        Assert.Equal("a reverted, b reverted", (await Revert(machine, named)).States);
+        Assert.Equal(from, machine.Read("/usr/bin/tool"));
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_package_that_has_renamed_its_configuration_file_keeps_its_new_version()
+    {
+        const string Move = "dpkg-maintscript-helper mv_conffile /etc/web.conf /etc/site.conf 2~ -- \"$@\"";
+        await using var machine = await DebianMachine.Start();
+        var web = new Package("web", "1") { Configuration = "original" };
+        await machine.Install(web);
+        machine.Write("/etc/web.conf", "edited");
+        var newer = web with { Version = "2", ConfigurationPath = "/etc/site.conf", PreInstall = Move, PostInstall = Move };
+        await machine.PublishIn(Stable, newer);
+        await Update(machine);
+
+        Assert.Equal("not-revertible", (await Revert(machine, "web")).Code);
+        Assert.Equal(("2 installed", "edited"), (await machine.Version("web"), machine.Read("/etc/site.conf")));
+
+        // Later versions keep that line, which then changes nothing.
+        await machine.PublishIn(Stable, newer with { Version = "3" });
+        await Update(machine);
+        Assert.Equal("web reverted", (await Revert(machine, "web")).States);
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_revert_that_fails_halfway_ends_on_the_new_versions_and_blocks_no_later_fix()
+    {
+        await using var machine = await DebianMachine.Start();
+        var db = new Package("db", "1") { Fields = "Depends: db-core (= 1)", PreInstall = "[ \"$2\" != 2 ]" };
+        await machine.Install(db, new("db-core", "1"), new("other", "1"));
+        await machine.Succeed("apt-mark auto db-core");
+        await machine.PublishIn(Stable, new("db", "2") { Fields = "Depends: db-core (= 2)" }, new("db-core", "2"));
+        await Update(machine);
+
+        var revert = await Revert(machine, "db");
+
+        Assert.Equal(("2 installed", "2 installed"), (await machine.Version("db"), await machine.Version("db-core")));
+        Assert.Contains("the new versions were installed again", revert.Result.Output);
+        Assert.Equal("db-core\n", await machine.Succeed("dpkg --audit; apt-mark showauto db-core"));
+        await machine.PublishIn(Stable, new Package("other", "2"));
+        Assert.Equal(["other 1 2"], (await machine.Patch("--exclude", "db*")).Succeeded().Changes);
+    }
+
+    [Theory]
+    [Long]
+    [InlineData(366, 160, 41, "")] // Traefik on a 2 GB disk that is 80 % full
+    [InlineData(122, 40, 5, "")] // only its archive fits
+    [InlineData(122, 40, 15, "large")]
+    [InlineData(1100, 1024, 1, "large")]
+    public async Task A_small_disk_keeps_the_packages_that_fit(int freeMiB, int installedMiB, int archiveMiB, string missing)
+    {
+        await using var machine = await DebianMachine.Start();
+        var large = new Package("large", "1") { Fields = $"Installed-Size: {installedMiB * 1024}", Ships = "/usr/bin/large" };
+        await machine.Install(large, new("small", "1") { Fields = "Installed-Size: 100" });
+        await machine.PublishIn(Stable, large with { Version = "2" }, new("small", "2"));
+        await machine.Succeed($"""
+            head -c {archiveMiB}M /dev/urandom >/usr/bin/large
+            mkdir /var/cache/nannyorleans; mount -t tmpfs -o size={freeMiB}m small /var/cache/nannyorleans
+            """);
+
+        Assert.Equal(missing, string.Join(' ', (await Update(machine)).Saved!.Missing));
+
+        Assert.Equal("large updated, small reverted", (await Revert(machine, "small")).States);
+        Assert.Equal(missing is "" ? null : "not-revertible", (await Revert(machine, "large")).Code);
     }
 
     [Fact]
@@ -144,7 +269,7 @@ public sealed class AptRevertTests
     public async Task Nothing_is_saved_on_a_nearly_full_disk_and_the_update_goes_on()
     {
         await using var machine = await StartWithUpdate();
-        await machine.Succeed("mkdir /var/cache/nannyorleans; mount -t tmpfs -o size=200m small /var/cache/nannyorleans");
+        await machine.Succeed("mkdir /var/cache/nannyorleans; mount -t tmpfs -o size=110m small /var/cache/nannyorleans");
 
         var update = await Update(machine);
 
@@ -167,6 +292,38 @@ public sealed class AptRevertTests
         Assert.Equal("not-revertible", (await Revert(machine, "web")).Code);
         Assert.Equal("2 installed", await machine.Version("web"));
         Assert.Equal(change.StartsWith("sed", StringComparison.Ordinal), Directory.Exists(machine.Outside(RevertRun.Record)));
+    }
+
+    [Theory]
+    [InlineData(":", "-1 day", true)]
+    [InlineData(":", "1 minute", false, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData($"echo 1 >{RevertRun.Record}/boot", "-1 day", false, Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task The_copies_wait_for_a_healthy_boot_until_their_limit(string change, string healthyBoot, bool isKept)
+    {
+        await using var machine = await StartWithUpdate();
+        var update = await RevertRun.Start(machine, $"{RevertRun.Saving} NANNY_BOOT_DAYS=35");
+        await machine.Succeed($"echo 1 >{RevertRun.Record}/until; {change}");
+
+        await RevertRun.Start(machine, $"NANNY_HEALTHY_BOOT=$(date -d '{healthyBoot}' +%s)", "--dry-run");
+
+        Assert.Equal(35, (int?)update.Document["saved"]!["boot_days"]);
+        Assert.Equal(isKept ? null : "not-revertible", (await Revert(machine, "web")).Code);
+    }
+
+    [Fact]
+    [Long]
+    public async Task The_oldest_copies_that_wait_for_a_boot_make_room_for_a_new_update()
+    {
+        await using var machine = await StartWithUpdate();
+        await machine.Succeed("""
+            mkdir /var/cache/nannyorleans; mount -t tmpfs -o size=140m small /var/cache/nannyorleans
+            for record in /var/cache/nannyorleans/previous/A /var/cache/nannyorleans/previous/B; do
+                mkdir -p $record; echo 1 >$record/until; date -d tomorrow +%s >$record/boot; head -c 18M /dev/zero >$record/release
+            done
+            """);
+
+        Assert.Empty((await Update(machine)).Saved!.Missing);
+        Assert.Equal("B\nFIRST", (await machine.Succeed("ls /var/cache/nannyorleans/previous")).Trim());
     }
 
     private static Package Web(string version) => new("web", version)

@@ -55,6 +55,19 @@ public sealed class FamilyFixTests(FamilyLab lab)
     [Long]
     [Theory]
     [MemberData(nameof(RpmFamilies))]
+    public async Task The_fix_after_a_held_version_is_installed(string family)
+    {
+        var container = await Prepared(
+            family, "pack old app 1; pack repo app 2; pack repo app 3; pack old db 1; pack repo db 2; publish app-2 app-3 db-2");
+
+        var run = await container.PatchAfter("export NANNY_HELD_VERSIONS=app=2-1,db=2-1", "--security-only", "--exclude", "app,db");
+
+        Assert.Equal(["app 1-1 3-1"], run.Succeeded().Changes);
+    }
+
+    [Long]
+    [Theory]
+    [MemberData(nameof(RpmFamilies))]
     public async Task A_fix_that_an_earlier_ring_has_not_tested_is_not_left_open(string family)
     {
         var container = await Prepared(family, "pack old app 1; pack repo app 2; pack repo app 3; publish app-2 app-3");

@@ -42,6 +42,8 @@ public sealed class FamilyLab : IAsyncLifetime
             {
                 "compose" => "docker",
                 "podman" => "podman",
+                "apt" => "systemd",
+                "unattended" => "packages=cron,curl,needrestart,tzdata,unattended-upgrades", // the benchmark's base
                 "dnf" when UsesDnf5 => "family=dnf5",
                 _ => $"family={family}",
             };
@@ -51,7 +53,13 @@ public sealed class FamilyLab : IAsyncLifetime
             File.Delete(plan);
         }
 
-        var container = new FamilyContainer(family is "dnf5" ? "dnf" : family, $"{directory}/hosts/pve1/usr/sbin/pct", Vmid);
+        var script = family switch
+        {
+            "dnf5" => "dnf",
+            "unattended" => "apt",
+            _ => family,
+        };
+        var container = new FamilyContainer(script, $"{directory}/hosts/pve1/usr/sbin/pct", Vmid);
         if (ChosenAwk.Name is { } awk)
         {
             await container.InstallAwk(awk);

@@ -23,6 +23,9 @@ internal sealed record Package(string Name, string Version)
     /// <summary>The path of a file that any other package may have, too, such as <c>/usr/share/app/ca.qm</c>; null when it has none.</summary>
     public string? Ships { get; init; }
 
+    /// <summary>What runs before it is unpacked; null when nothing does.</summary>
+    public string? PreInstall { get; init; }
+
     /// <summary>What runs after it is unpacked; null when nothing does.</summary>
     public string? PostInstall { get; init; }
 
@@ -63,7 +66,8 @@ internal sealed record Package(string Name, string Version)
                 File.WriteAllText($"{tree}/DEBIAN/templates", $"Template: {Name}/answer\nType: string\nDefault: {Asks}\nDescription: a question\n");
             }
 
-            foreach (var (script, text) in new[] { ("postinst", PostInstall), ("config", Asks is null ? null : $". /usr/share/debconf/confmodule\ndb_input critical {Name}/answer || true\ndb_go || true") })
+            var config = Asks is null ? null : $". /usr/share/debconf/confmodule\ndb_input critical {Name}/answer || true\ndb_go || true";
+            foreach (var (script, text) in new[] { ("preinst", PreInstall), ("postinst", PostInstall), ("config", config) })
             {
                 if (text is not null)
                 {

@@ -115,6 +115,22 @@ public sealed class RebootSafetyTests
     }
 
     [Fact]
+    public async Task A_second_address_is_an_obstacle_unless_a_boot_adds_it_again()
+    {
+        await using var machine = await ServiceMachine.Start(Usual + """
+            printf '2: eth0 inet 192.0.2.%s/24 scope global eth0\n' 1 2 3 4 >/addresses
+            printf '#!/bin/sh\n[ "$2" != address ] || cat /addresses\n' >/usr/local/bin/ip
+            mkdir -p /etc/network; printf 'address 192.0.2.%s/24\n' 2 40 >/etc/network/interfaces
+            printf 'ip addr add 192.0.2.3/24 dev eth0\nserve --listen 192.0.2.4\n' >/etc/rc.local
+            """);
+
+        Assert.StartsWith("later\tA reboot would lose the address 192.0.2.4.", Assert.Single(await Check(machine)));
+
+        await machine.Succeed("echo 192.0.2.4 >>/etc/nanny-restart");
+        Assert.Empty(await Check(machine));
+    }
+
+    [Fact]
     public async Task The_repair_after_a_run_obeys_the_rules_for_restarts()
     {
         await using var machine = await ServiceMachine.Start("unit app; unit mariadb; unit vault; unit dbus");

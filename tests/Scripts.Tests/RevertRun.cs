@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using NannyOrleans.Agent.Repairs;
 
 namespace NannyOrleans.Scripts.Tests;
 
@@ -6,7 +7,8 @@ namespace NannyOrleans.Scripts.Tests;
 internal sealed record RevertRun(CommandResult Result)
 {
     public const string Saving = "NANNY_SAVE_DAYS=3 NANNY_UPDATE=FIRST";
-    public const string Survey = "NANNY_STAGE=survey NANNY_UPDATE=FIRST";
+    public const string ReleasedSurvey = "NANNY_STAGE=survey NANNY_UPDATE=FIRST";
+    public const string Survey = $"{ReleasedSurvey} NANNY_DATA_FINDINGS=1";
     public const string Record = "/var/cache/nannyorleans/previous/FIRST";
 
     public JsonNode Document => JsonNode.Parse(Result.Output is "" ? throw new InvalidOperationException(Result.Errors) : Result.Output)!;
@@ -30,6 +32,16 @@ internal sealed record RevertRun(CommandResult Result)
     {
         await using var command = machine.StartScript($"export {variables}\n{DebianMachine.Script}", arguments);
         return new(await command.End());
+    }
+
+    /// <summary>Applies the agent's rule to a package's findings; null when it may be reverted.</summary>
+    public string? FindRisk(string package)
+    {
+        var change = Find(package);
+        var data = new PackageData(Read("stable") is "1", Read("moved"), Read("written"), Read("external"), Read("unsearched"));
+        return data.FindRisk(package, $"{change["old"]}", $"{change["new"]}");
+
+        string? Read(string member) => change["data"]![member]?.ToString();
     }
 
     public JsonNode Find(string package) => Document["changes"]!.AsArray().Single(change => (string?)change!["name"] == package)!;

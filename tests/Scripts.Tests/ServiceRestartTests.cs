@@ -68,7 +68,7 @@ public sealed class ServiceRestartTests
         await using var machine = await ServiceMachine.Start("""
             for name in web dbus nannyagent pg@main proxmox-backup-proxy; do unit $name; done
             unit job Type=oneshot; unit audit RefuseManualStop=yes; unit masked LoadState=masked
-            unit maria 'Names=maria.service mysql.service'
+            unit maria 'Names=maria.service mysql.service'; unit unreloaded ReloadResult=exit-code
             unit below RequiredBy=between.service; printf 'ActiveState=active\nBoundBy=dbus.service\n' >/units/between.service
             unit dumped RequiredBy=job.service; unit needed BoundBy=masked.service; unit aliased ConsistsOf=maria.service
             unit used RequiredBy=gone.service; printf 'ActiveState=active\nExecStart={ path=/opt/gone ; }\n' >/units/gone.service
@@ -83,7 +83,7 @@ public sealed class ServiceRestartTests
         Assert.Equal("", nextNight["services_restartable"]);
         Assert.Equal((0, "web", "web\n"), (run.ExitCode, run["services_restarted"], machine.Read("/calls")));
         Assert.Equal(
-            "aliased audit below dbus dumped impostor job maria masked nannyagent needed pg@main proxmox-backup-proxy ssh used",
+            "aliased audit below dbus dumped impostor job maria masked nannyagent needed pg@main proxmox-backup-proxy ssh unreloaded used",
             run["services_to_restart"]);
         Assert.Contains("since your settings say never to restart them: maria, pg@main.", run["warnings"], StringComparison.Ordinal);
         Assert.Contains("since their restart would also restart dbus.service: below.", run["warnings"], StringComparison.Ordinal);
@@ -106,8 +106,9 @@ public sealed class ServiceRestartTests
         Assert.Equal((100, "service-failed"), (run.ExitCode, run.Code));
         Assert.Equal(("earlier edited nginx shop", "nginx shop"), (run["services_failed"], run["services_broken_by_update"]));
         Assert.Equal("libtls", $"{run.Document["packages"]![0]!["name"]}");
-        Assert.Contains("shop did not start again: libtls.so: undefined symbol.", run.Message, StringComparison.Ordinal);
-        Assert.Contains("bad line 3. /etc/edited.conf was changed while it ran", run.Message, StringComparison.Ordinal);
+        Assert.Contains("shop did not start again: failed (exit-code).", run.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("undefined symbol", run.Message, StringComparison.Ordinal);
+        Assert.Contains("/etc/edited.conf was changed while it ran", run.Message, StringComparison.Ordinal);
         Assert.Equal("earlier\nedited\nshop\nearlier\nedited\nshop\n", machine.Read("/calls"));
     }
 

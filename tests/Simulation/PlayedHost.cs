@@ -20,6 +20,7 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
     private readonly ConcurrentDictionary<JobId, Lazy<Task<JobReport>>> journal = [];
     private readonly ConcurrentDictionary<JobId, TaskCompletionSource<bool>> cancels = [];
     private readonly ConcurrentDictionary<(Vmid?, string), int> versions = [];
+    private readonly ConcurrentDictionary<KeyValuePair<string, int>, JobId> fixesSeen = [];
     private int boots;
     private bool needsReboot;
 
@@ -106,6 +107,7 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
         var pending = job switch
         {
             PatchJob { IsOfRelease: true } upgrade => NextRelease(upgrade, guest!),
+            PatchHost { DebianSecurity: true } night => SelectDebianFixes(night),
             PatchJob { RestartServices: not { Alone: true } } asked => Pending(asked),
             _ => [],
         };
@@ -183,6 +185,15 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
         Guests = [.. Guests.Except([old]), old with { Status = GuestStatus.Stopped }, copy];
         return copy.Vmid;
     }
+
+    // The same rule as in apt-debian-fixes.sh, which its own tests run with apt.
+    private Dictionary<string, int> SelectDebianFixes(PatchHost job) => Pending(job)
+        .Where(fix => fix.Key is not "kernel")
+        .Where(fix => job.FixesSeenBefore is not { } limit || IsNoLater(fixesSeen.GetOrAdd(fix, job.Id), limit))
+        .ToDictionary();
+
+    // A played job takes no time, so the ids of one night may only differ in their random part.
+    private static bool IsNoLater(JobId one, JobId other) => string.CompareOrdinal(one.Value[..10], other.Value[..10]) <= 0;
 
     private Dictionary<string, int> Pending(PatchJob job) => fleet.Published
         .Where(one => one.At <= fleet.Now && !job.Exclusions.Contains(one.Package)).GroupBy(one => one.Package)

@@ -19,6 +19,11 @@ pack() { # POOL NAME VERSION FIELD
 tree=$(mktemp -d)
 mkdir -p "$tree/boot" "$tree/usr/lib/modules/$version-pve"
 echo "kernel $version" >"$tree/boot/vmlinuz-$version-pve"
+mkdir "$tree/DEBIAN"
+for step in postinst postrm; do
+    printf '#!/bin/sh\nexec run-parts --exit-on-error --arg=%s /etc/kernel/%s.d\n' "$version-pve" "$step" >"$tree/DEBIAN/$step"
+    chmod 755 "$tree/DEBIAN/$step"
+done
 pack "$1" "$image" "$version" 'Section: admin'
 tree=$(mktemp -d)
 pack "$1" proxmox-kernel-6.17 "$version$suffix" "Depends: $image"

@@ -1,21 +1,10 @@
-using System.Globalization;
 using System.Security.Cryptography;
-using System.Text;
 
 namespace NannyOrleans.Bench.Unattended.Nights;
 
 /// <summary>Publishes signed Debian archives. Each guest has its own, so that a shared library need not be pending in all.</summary>
-internal sealed class Archive(Template template, string keyFolder) : IAsyncDisposable
+internal sealed class Archive(Template template, ArchiveKey key)
 {
-    public string PublicKeyFile => $"{keyFolder}/mirror.gpg";
-
-    public async Task CreateKey()
-    {
-        Directory.CreateDirectory(keyFolder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        await RunGpg("--quick-generate-key", "--passphrase", "", "Archive <archive@example.invalid>", "ed25519", "sign", "never");
-        await RunGpg("--output", PublicKeyFile, "--export");
-    }
-
     /// <summary>Writes the archives of all guests below a directory.</summary>
     public async Task Publish(string root, IEnumerable<Update> updates)
     {
@@ -35,13 +24,20 @@ internal sealed class Archive(Template template, string keyFolder) : IAsyncDispo
             var pending = entries.Keys.Where(update => update.Guests.Contains(guest)).ToLookup(update => update.IsSecurity);
             var replaced = pending[false].Select(update => $"Package: {update.Package}").ToHashSet();
             var kept = originals.Where(entry => !replaced.Contains(entry.Split('\n')[0]));
-            await WriteSuite(folder, "trixie", "Debian", kept.Concat(pending[false].Select(update => entries[update])));
-            await WriteSuite(folder, "trixie-updates", "Debian", []);
-            await WriteSuite(folder, "trixie-security", "Debian-Security", pending[true].Select(update => entries[update]));
+            await key.WriteSuite(folder, "trixie", "Debian", kept.Concat(pending[false].Select(update => entries[update])));
+            await key.WriteSuite(folder, "trixie-updates", "Debian", []);
+            await key.WriteSuite(folder, "trixie-security", "Debian-Security", pending[true].Select(update => entries[update]));
         }
     }
 
-    public async ValueTask DisposeAsync() => await Command.Try(["gpgconf", "--homedir", keyFolder, "--kill", "all"]);
+    /// <summary>Returns the index entry of a package, whose file name is relative to its archive.</summary>
+    public static async Task<string> DescribePackage(string archive, string name)
+    {
+        var file = $"{archive}/{name}";
+        await using var content = File.OpenRead(file);
+        var checksum = Convert.ToHexStringLower(await SHA256.HashDataAsync(content));
+        return $"{await Command.Run("dpkg-deb", "--field", file)}Filename: {name}\nSize: {content.Length}\nSHA256: {checksum}";
+    }
 
     /// <summary>Builds the update's package unless an earlier night has, and returns its entry for the index.</summary>
     private async Task<string> Repack(Update update)
@@ -66,32 +62,6 @@ internal sealed class Archive(Template template, string keyFolder) : IAsyncDispo
             File.Delete(building);
         }
 
-        await using var content = File.OpenRead(file);
-        var checksum = Convert.ToHexStringLower(await SHA256.HashDataAsync(content));
-        return $"{await Command.Run("dpkg-deb", "--field", file)}Filename: {name}\nSize: {content.Length}\nSHA256: {checksum}";
+        return await DescribePackage(template.Folder, name);
     }
-
-    private async Task WriteSuite(string archive, string suite, string label, IEnumerable<string> entries)
-    {
-        var folder = $"{archive}/dists/{suite}";
-        var index = Encoding.UTF8.GetBytes(string.Concat(entries.Select(entry => $"{entry}\n\n")));
-        Directory.CreateDirectory($"{folder}/main/binary-amd64");
-        await File.WriteAllBytesAsync($"{folder}/main/binary-amd64/Packages", index);
-        await File.WriteAllTextAsync($"{folder}/Release", string.Create(CultureInfo.InvariantCulture, $"""
-            Origin: Debian
-            Label: {label}
-            Suite: {suite.Replace("trixie", "stable", StringComparison.Ordinal)}
-            Codename: {suite}
-            Date: {DateTime.UtcNow:ddd, dd MMM yyyy HH:mm:ss} UTC
-            Architectures: amd64
-            Components: main
-            SHA256:
-             {Convert.ToHexStringLower(SHA256.HashData(index))} {index.Length} main/binary-amd64/Packages
-
-            """));
-        await RunGpg("--digest-algo", "SHA256", "--clearsign", "--output", $"{folder}/InRelease", $"{folder}/Release");
-    }
-
-    private Task<string> RunGpg(params string[] words) =>
-        Command.Run(["gpg", "--batch", "--homedir", keyFolder, "--pinentry-mode", "loopback", .. words]);
 }

@@ -3,12 +3,12 @@ using System.Globalization;
 
 namespace NannyOrleans.Bench.Unattended.Nights;
 
-/// <summary>The process of <c>clients.py</c>.</summary>
-internal sealed class Clients(Estate estate, string logs) : IAsyncDisposable
+/// <summary>The process of a script that runs its clients with <c>client_loop.py</c>.</summary>
+internal sealed class Clients(Site site, string logs, string script, string argument) : IAsyncDisposable
 {
     private readonly Process process = Scripts.Launch($"{logs}/clients.log", [
-        "nsenter", $"--net={estate.Network}", "python3", "-B", Scripts.GetPath("clients.py"),
-        estate.CertificateFile, $"{logs}/timeline.txt"]);
+        "nsenter", $"--net={site.Network}", "env", $"PYTHONPATH={Scripts.GetPath("")}",
+        "python3", "-B", script, argument, $"{logs}/timeline.txt"]);
 
     public Timeline ReadTimeline(DateTimeOffset since) => new($"{logs}/timeline.txt", since);
 

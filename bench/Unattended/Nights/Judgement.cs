@@ -62,6 +62,13 @@ internal sealed class Judgement
     /// <summary>The longest outage of the faulty guest's clients, if the product has repaired that update without a person.</summary>
     public double? RepairSeconds { get; private set; }
 
+    /// <summary>Counts writes as lost if they can't be read and their guest was rolled back.</summary>
+    public Store CountLossByRollback(Store store)
+    {
+        var wasRolledBack = Client.All.Any(client => client.Name == store.Client && guests[client.Guest].Rollbacks > 0);
+        return wasRolledBack ? store with { Lost = store.Lost ?? store.Acknowledged } : store;
+    }
+
     private void JudgeRepair(Update fault, IMorning morning, bool isDown)
     {
         var guest = fault.Guests[0];

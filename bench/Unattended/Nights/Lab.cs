@@ -1,7 +1,7 @@
 namespace NannyOrleans.Bench.Unattended.Nights;
 
-/// <summary>One node of the lab with the estate's containers. Disposing it removes them.</summary>
-internal sealed class Lab(string folder) : IAsyncDisposable
+/// <summary>One node of the lab with its containers. Disposing it removes them.</summary>
+internal sealed class Lab(string folder, IReadOnlyList<Guest> guests) : IAsyncDisposable
 {
     public const string Node = "pve1";
 
@@ -14,10 +14,10 @@ internal sealed class Lab(string folder) : IAsyncDisposable
     public string GetFolder(Guest guest) => $"{folder}/lxc/{guest.Vmid}";
 
     /// <summary>Builds the lab's plan, in which all guests are stopped and have these tools in a layer above their own packages.</summary>
-    public static IEnumerable<string> BuildPlan(string tools)
+    public static IEnumerable<string> BuildPlan(IEnumerable<Guest> guests, string tools)
     {
         yield return $"host 1 {Node} 10.99.0.11";
-        foreach (var guest in Guest.All)
+        foreach (var guest in guests)
         {
             string[] layers = ["ca-certificates", guest.Packages, tools];
             yield return $"guest {guest.Vmid} lxc {Node} off {guest.Name} packages={string.Join('+', layers.Except([""]))}";
@@ -28,10 +28,24 @@ internal sealed class Lab(string folder) : IAsyncDisposable
     {
         await File.WriteAllLinesAsync($"{folder}.plan", plan);
         await Run("up", "--plan", $"{folder}.plan");
-        foreach (var guest in new[] { Guest.Server, Guest.Database, Guest.Home })
+        foreach (var guest in new[] { Guest.Server, Guest.Database, Guest.Home }.Intersect(guests))
         {
             await Configure(guest, "memory", "1024");
         }
+    }
+
+    /// <summary>Lays a directory over a stopped guest's system. Snapshots don't copy its files.</summary>
+    public async Task AddLayer(Guest guest, string layer)
+    {
+        var layers = $"{GetFolder(guest)}/base";
+        await File.WriteAllTextAsync(layers, $"{layer}:{await File.ReadAllTextAsync(layers)}");
+    }
+
+    /// <summary>Lists Debian's original files of the packages that a guest has installed.</summary>
+    public IEnumerable<string> ListPackageFiles(Guest guest)
+    {
+        var layers = File.ReadAllText($"{GetFolder(guest)}/base").Split(':');
+        return layers.Select(layer => $"{layer}/srv/debs").Where(Directory.Exists).SelectMany(Directory.GetFiles);
     }
 
     public Task<string> Run(params string[] words) => Command.Run([Programs.Lab, .. words, "--dir", folder]);
@@ -47,7 +61,7 @@ internal sealed class Lab(string folder) : IAsyncDisposable
     {
         var list = await Command.Run("env", NodePath, "pct", "list");
         var rows = list.Split('\n').Select(row => row.Split(' ', StringSplitOptions.RemoveEmptyEntries));
-        return [.. Guest.All.Where(guest => rows.Any(row => row is [var vmid, "running", ..] && vmid == $"{guest.Vmid}"))];
+        return [.. guests.Where(guest => rows.Any(row => row is [var vmid, "running", ..] && vmid == $"{guest.Vmid}"))];
     }
 
     /// <summary>Builds a command that runs as root in a guest, past Proxmox VE.</summary>

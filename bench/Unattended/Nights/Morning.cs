@@ -32,7 +32,8 @@ internal sealed class Morning(
         var openIds = open.Select(alert => Text(alert, "id")).ToHashSet();
         return notifications
             .Where(body => body.GetProperty("alerts").EnumerateArray().Any(alert => openIds.Contains(Text(alert, "id"))))
-            .Select(body => $"{Text(body, "title")} {Text(body, "text")}")
+            .SelectMany(body => $"{Text(body, "title")}\n{Text(body, "text")}".Split('\n'))
+            .Where(line => !line.StartsWith("Updated:", StringComparison.Ordinal)) // a run's summary also lists its successes
             .FirstOrDefault(text => text.Contains(guest.Name, StringComparison.Ordinal));
     }
 

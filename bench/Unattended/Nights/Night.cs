@@ -16,7 +16,7 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
     private readonly List<string> diary = [];
     private DateTimeOffset began;
 
-    public async Task<NightResult> Play(Template template, Archive archive, Build? build)
+    public async Task<NightResult> Play(Template template, ArchiveKey archiveKey, Build? build)
     {
         var clock = Stopwatch.StartNew();
         Directory.CreateDirectory(folder);
@@ -26,20 +26,23 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
         }
 
         Directory.CreateDirectory(logs);
-        await using var estate = new Estate(folder, logs);
+        await using var site = new Site(folder, logs, Guest.All);
+        var estate = new Estate(site);
         await using IUpdater updater = build is null
             ? new Rival(options, plan.Seed, estate.Lab, template, logs, cancellationToken)
-            : new Product(estate, build, options.RebootsGuests, logs, cancellationToken);
+            : new Product(site, build, options.RebootsGuests, logs, cancellationToken);
         List<Tally> tallies = [];
         try
         {
-            await estate.Start(plan, template, archive, build);
+            await estate.Start(plan, template, archiveKey, build);
+            var jobs = new OwnersJobs(options.HasOwnersJobs ? plan.OwnersJobs : [], estate.Lab, cancellationToken);
+            await jobs.Prepare();
             await updater.Install();
-            await using var clients = new Clients(estate, logs);
+            await using var clients = new Clients(site, logs, Scripts.GetPath("clients.py"), estate.CertificateFile);
             await WaitUntilAllServicesWork(clients);
             if (!plan.HasOnlyHostUpdate)
             {
-                await PlaySchedules(updater, estate);
+                await PlaySchedules(updater, estate, jobs);
             }
 
             var judgement = await Judge(updater, estate, clients);
@@ -51,7 +54,9 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
             }
 
             var next = updater is Product product && judgement.RepairSeconds is not null ? await UpdateAgain(product, estate) : null;
-            var stores = await clients.ReadBack("guests", cancellationToken);
+            var jobResults = await jobs.Verify();
+            diary.AddRange(jobs.ListErrors());
+            var stores = (await clients.ReadBack("guests", cancellationToken)).ConvertAll(judgement.CountLossByRollback);
             if (!plan.HasOnlyHostUpdate)
             {
                 tallies.Add(new("guests", judgement.Impact, judgement.Missed, await updater.CollectNotifications(), stores));
@@ -67,7 +72,7 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
                 tallies.Add(new("hosts", host.Impact, host.Missed, await updater.CollectNotifications(), [.. added]));
             }
 
-            return new(plan, diary, judgement, stores, clock.Elapsed) { Next = next, Host = host, Tallies = tallies };
+            return new(plan, diary, judgement, stores, clock.Elapsed) { Next = next, Host = host, Tallies = tallies, Jobs = jobResults };
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -76,7 +81,7 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
         }
         finally
         {
-            await SaveLogs(updater, estate);
+            await SaveLogs(updater, site);
         }
     }
 
@@ -88,13 +93,18 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
         began = DateTimeOffset.UtcNow;
     }
 
-    private async Task PlaySchedules(IUpdater updater, Estate estate)
+    private async Task PlaySchedules(IUpdater updater, Estate estate, OwnersJobs jobs)
     {
         foreach (var schedule in updater.GuestSchedules)
         {
-            var start = DateTimeOffset.UtcNow - began;
-            var summary = await updater.RunSchedule(schedule);
-            diary.Add($"{schedule}, from {start.TotalSeconds:F0} s to {(DateTimeOffset.UtcNow - began).TotalSeconds:F0} s: {summary}");
+            var run = RunSchedule(updater, schedule);
+            var endedJobs = await jobs.RunBeside(run);
+            await run;
+            if (updater is Product product && endedJobs.Exists(job => job.Stops is not null))
+            {
+                // The backup may also have interrupted the guests that use its service.
+                await Task.WhenAll(Guest.All.Except(plan.Fault?.Guests ?? []).Select(product.WaitForRecovery));
+            }
 
             // A late fault must get the time to show, however soon the tool is done. A hang also takes two of a client's timeouts.
             if (plan.Fault is { Delay: > 0 } fault && (await estate.Inspect(fault.Guests[0])).Installed.Contains(fault.Package))
@@ -104,6 +114,13 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
 
             await updater.WaitUntilIdle();
         }
+    }
+
+    private async Task RunSchedule(IUpdater updater, string schedule)
+    {
+        var start = DateTimeOffset.UtcNow - began;
+        var summary = await updater.RunSchedule(schedule);
+        diary.Add($"{schedule}, from {start.TotalSeconds:F0} s to {(DateTimeOffset.UtcNow - began).TotalSeconds:F0} s: {summary}");
     }
 
     private async Task<Judgement> Judge(IUpdater updater, Estate estate, Clients clients)
@@ -128,7 +145,7 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
         return NextUpdate.Judge(plan, before, await estate.Inspect(guest));
     }
 
-    private async Task SaveLogs(IUpdater updater, Estate estate)
+    private async Task SaveLogs(IUpdater updater, Site site)
     {
         if (options.Keep is null)
         {
@@ -136,7 +153,7 @@ internal sealed class Night(NightPlan plan, string folder, Options options, Canc
         }
 
         await File.WriteAllTextAsync($"{logs}/began.txt", $"{began.ToUnixTimeSeconds()} {began:u}\n");
-        await estate.SaveJournals();
+        await site.SaveJournals();
         try
         {
             await updater.SaveState();

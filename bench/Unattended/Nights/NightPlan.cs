@@ -41,7 +41,13 @@ internal sealed class NightPlan
         {
             updates.Clear();
         }
+        else
+        {
+            OwnersJobs = DrawOwnersJobs();
+        }
     }
+
+    public IReadOnlyList<OwnersJob> OwnersJobs { get; } = [];
 
     /// <summary>True if the guests get no updates.</summary>
     public bool HasOnlyHostUpdate { get; }
@@ -126,6 +132,29 @@ internal sealed class NightPlan
         {
             Add(new Update(Pick(RebootLibraries), DrawGuests(1, rebooted)));
         }
+    }
+
+    private List<OwnersJob> DrawOwnersJobs()
+    {
+        // Stopping one of these breaks other guests, whichever tool updates them. A service's own package would start it again.
+        Service[] needed = [Service.Unbound, Service.PostgreSql, Service.Nftables];
+        var updatedGuests = updates.Where(update => update.Service != Service.Shop).SelectMany(update => update.Guests).ToHashSet();
+
+        // In the faulty guest, the judge couldn't tell whether a revert was caused by the fault or by the backup.
+        updatedGuests.ExceptWith(Fault?.Guests ?? []);
+        var stoppable = Service.All.Except(needed)
+            .Where(service => updatedGuests.Contains(service.Guest) && updates.All(update => update.Service?.Unit != service.Unit))
+            .ToList();
+
+        // The download forbids a rollback by itself, so half of the nights leave that to the clients' writes.
+        List<OwnersJob> jobs = random.Next(2) is 0 ? [new(Fault?.Guests[0] ?? Guest.Proxy, Stops: null)] : [];
+        if (stoppable.Count > 0)
+        {
+            var stopped = Pick(stoppable);
+            jobs.Add(new(stopped.Guest, stopped));
+        }
+
+        return jobs;
     }
 
     private List<Guest> DrawGuests(int more, IReadOnlyList<Guest> required)

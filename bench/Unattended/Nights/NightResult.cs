@@ -17,6 +17,9 @@ internal sealed record NightResult(NightPlan Plan, List<string> Diary, Judgement
     /// <summary>The figures of its stages; empty if it could not be finished.</summary>
     public IReadOnlyList<Tally> Tallies { get; init; } = [];
 
+    /// <summary>The owner's jobs that have run, and whether the result of each is intact.</summary>
+    public Dictionary<OwnersJob, bool> Jobs { get; init; } = [];
+
     public string Describe()
     {
         var lines = ListLines().Concat(Tallies.SelectMany(tally => tally.Describe()));
@@ -35,6 +38,11 @@ internal sealed record NightResult(NightPlan Plan, List<string> Diary, Judgement
         if (Plan.HasManualService)
         {
             yield return "rsync runs without being enabled";
+        }
+
+        foreach (var (job, isIntact) in Jobs)
+        {
+            yield return isIntact ? $"the owner's job: {job}" : $"MISSED job: {job} was disturbed or undone";
         }
 
         foreach (var line in Diary.Concat(Judgement?.Lines ?? []).Concat(Next?.Describe() ?? []).Concat(Host?.Describe() ?? []))

@@ -5,14 +5,17 @@ using static NannyOrleans.Bench.Unattended.Contenders.Installation;
 namespace NannyOrleans.Bench.Unattended.Nights;
 
 /// <summary>NannyOrleans in one night: connects the agent, follows the checklist, and starts the schedules.</summary>
-internal sealed class Product(Estate estate, Build build, bool rebootsGuests, string logs, CancellationToken cancellationToken) : IUpdater
+internal sealed class Product(Site site, Build build, bool rebootsGuests, string logs, CancellationToken cancellationToken) : IUpdater
 {
-    private readonly Api api = new(estate.ServerPort);
+    private readonly Api api = new(site.ServerPort);
     private readonly Dictionary<Guest, string> ids = [];
-    private readonly Webhook webhook = new(estate.NotificationsFile, cancellationToken);
+    private readonly Webhook webhook = new(site.NotificationsFile, cancellationToken);
     private Process? agent;
 
     public IReadOnlyList<string> GuestSchedules => rebootsGuests ? ["security", "guests", "restarts"] : ["security", "guests"];
+
+    /// <summary>More lines for the agent's <c>config.yml</c>.</summary>
+    public string AgentSettings { get; init; } = "";
 
     public async Task Install()
     {
@@ -23,14 +26,22 @@ internal sealed class Product(Estate estate, Build build, bool rebootsGuests, st
         StartAgent();
         await Wait.Until("the first check of each guest", HasCheckedAllGuests, cancellationToken);
 
-        string[] variables = [$"PATH={build.CtlFolder}:/usr/bin", $"HOME={estate.Lab.NodeRoot}", $"NANNY_URL={api.Url}"];
-        foreach (var line in Checklist.ListCommands(rebootsGuests, DateTime.UtcNow))
+        // `coverage accept` is refused if a check finds another Compose project while it runs.
+        await WaitUntilIdle();
+
+        var hasSetupCommand = (await RunCtl("nannyctl --help")).Contains("\n  setup ", StringComparison.Ordinal);
+        foreach (var line in Checklist.ListCommands(rebootsGuests, hasSetupCommand, DateTime.UtcNow))
         {
-            await Command.Run(["env", .. variables, $"NANNY_TOKEN={api.Token}", "/bin/sh", "-c", line]);
+            await RunCtl(line);
         }
 
         await WaitUntilIdle();
     }
+
+    /// <summary>Runs a shell command in which <c>nannyctl</c> is signed in as the owner.</summary>
+    public Task<string> RunCtl(string line) => Command.Run(
+        "env", $"PATH={build.CtlFolder}:/usr/bin", $"HOME={site.Lab.NodeRoot}", $"NANNY_URL={api.Url}", $"NANNY_TOKEN={api.Token}",
+        "/bin/sh", "-c", line);
 
     public Task OnNodeOff() => StopAgent();
 
@@ -105,6 +116,15 @@ internal sealed class Product(Estate estate, Build build, bool rebootsGuests, st
         }, cancellationToken);
     }
 
+    /// <summary>Gives it five minutes to notice that a guest works again, because the real schedules are hours apart.</summary>
+    public Task WaitForRecovery(Guest guest)
+    {
+        var deadline = DateTimeOffset.UtcNow.AddMinutes(5);
+        return Wait.Until($"the recovery of {guest}", async () =>
+            DateTimeOffset.UtcNow > deadline || Text(await api.Get($"/api/agents/{ids[guest]}/aftercare"), "state") is not "worse",
+            cancellationToken);
+    }
+
     /// <summary>Waits for the next search for alerts, and then reads what the owner would find in the morning.</summary>
     public async Task<IMorning> ReadMorning()
     {
@@ -135,7 +155,7 @@ internal sealed class Product(Estate estate, Build build, bool rebootsGuests, st
         }
 
         // Repairs are in no list of tasks.
-        var jobs = Directory.GetFiles($"{estate.Lab.NodeRoot}/var/lib/nannyagent/jobs", "job.json", SearchOption.AllDirectories);
+        var jobs = Directory.GetFiles($"{site.Lab.NodeRoot}/var/lib/nannyagent/jobs", "job.json", SearchOption.AllDirectories);
         foreach (var job in jobs.Where(job => File.ReadAllText(job).Contains("is_automatic", StringComparison.Ordinal)))
         {
             var id = Path.GetFileName(Path.GetDirectoryName(job));
@@ -167,7 +187,7 @@ internal sealed class Product(Estate estate, Build build, bool rebootsGuests, st
     private async Task<bool> IsIdle()
     {
         // Health checks and reboots are not in the list of update tasks, but every job has a directory on the node.
-        var journal = new DirectoryInfo($"{estate.Lab.NodeRoot}/var/lib/nannyagent/jobs");
+        var journal = new DirectoryInfo($"{site.Lab.NodeRoot}/var/lib/nannyagent/jobs");
         if (journal.Exists && journal.GetDirectories().Any(job => job.Extension is "" && !File.Exists($"{job.FullName}/reported")))
         {
             return false;
@@ -196,20 +216,20 @@ internal sealed class Product(Estate estate, Build build, bool rebootsGuests, st
     {
         foreach (var machine in await api.List("/api/agents?fields=id,name,facets"))
         {
-            var guest = Guest.All.FirstOrDefault(guest => guest.Name == Text(machine, "name"));
+            var guest = site.Guests.FirstOrDefault(guest => guest.Name == Text(machine, "name"));
             if (guest is not null && Text(machine, "facets", "packages", "state") is not ("" or "unknown"))
             {
                 ids[guest] = Text(machine, "id");
             }
         }
 
-        return ids.Count == Guest.All.Count;
+        return ids.Count == site.Guests.Count;
     }
 
     private async Task RegisterAgent()
     {
-        var settings = Directory.CreateDirectory($"{estate.Lab.NodeRoot}/etc/nannyagent").FullName;
-        await File.WriteAllTextAsync($"{settings}/config.yml", $"api_url: {api.Url}\nproxmox_mode: true\n");
+        var settings = Directory.CreateDirectory($"{site.Lab.NodeRoot}/etc/nannyagent").FullName;
+        await File.WriteAllTextAsync($"{settings}/config.yml", $"api_url: {api.Url}\nproxmox_mode: true\n{AgentSettings}");
         var start = new ProcessStartInfo("env", BuildAgentCommand("register", "--api-url", api.Url)) { RedirectStandardOutput = true };
         using var register = Process.Start(start)!;
         while (await register.StandardOutput.ReadLineAsync() is { } line)
@@ -228,5 +248,5 @@ internal sealed class Product(Estate estate, Build build, bool rebootsGuests, st
     }
 
     private string[] BuildAgentCommand(params string[] words) =>
-        [estate.Lab.NodePath, build.Agent, "--root", estate.Lab.NodeRoot, .. words];
+        [site.Lab.NodePath, build.Agent, "--root", site.Lab.NodeRoot, .. words];
 }

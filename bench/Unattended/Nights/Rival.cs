@@ -131,7 +131,7 @@ internal sealed class Rival(Options options, int seed, Lab lab, Template templat
         }
     }
 
-    private Task<Command> WaitForBoot(Guest guest) => Command.Try(lab.BuildCommand(guest, "timeout", "180", "sh", "-c", Estate.BootWait));
+    private Task<Command> WaitForBoot(Guest guest) => Command.Try(lab.BuildCommand(guest, "timeout", "180", "sh", "-c", Site.BootWait));
 
     private static string[] BuildStep(params string[] arguments) => Scripts.BuildCommand("rival.sh", arguments);
 }

@@ -42,6 +42,9 @@ internal static class Series
 
         var lost = results.SelectMany(result => result.Tallies).SelectMany(tally => tally.Stores).Sum(store => store.Lost ?? 0);
         Figures.AtMost("acknowledged-writes-lost", lost, "writes", 0);
+        Figures.AtMost("owners-jobs-spoiled", results.Sum(result => result.Jobs.Values.Count(isIntact => !isIntact)), "jobs", 0);
+        var plannedJobs = options.HasOwnersJobs ? results.Sum(result => result.Plan.OwnersJobs.Count) : 0;
+        Figures.AtLeast("owners-jobs-run", results.Sum(result => result.Jobs.Count), "jobs", plannedJobs / 2);
         Figures.AtMost("nights-not-finished", options.Nights - results.Count(result => result.Judgement is not null), "nights", 0);
         Figures.Print();
 
@@ -62,14 +65,14 @@ internal static class Series
         }
 
         var template = await Template.Prepare(folder, build is null ? Rival.Packages : "");
-        await using var archive = new Archive(template, $"{folder}/gpg");
-        await archive.CreateKey();
+        await using var archiveKey = new ArchiveKey($"{folder}/gpg");
+        await archiveKey.Create();
 
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = options.Parallel, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(Enumerable.Range(options.Seed, options.Nights), parallel, async (seed, _) =>
         {
             var plan = new NightPlan(seed, options.HasOnlyHostUpdates);
-            var result = await new Night(plan, $"{folder}/{seed}", options, cancellationToken).Play(template, archive, build);
+            var result = await new Night(plan, $"{folder}/{seed}", options, cancellationToken).Play(template, archiveKey, build);
             lock (results)
             {
                 results.Add(result);

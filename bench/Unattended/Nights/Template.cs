@@ -5,7 +5,7 @@ internal sealed class Template
 {
     private Template(string tools)
     {
-        Plan = [.. Lab.BuildPlan(tools)];
+        Plan = [.. Lab.BuildPlan(Guest.All, tools)];
         Folder = $"/var/cache/nanny-lab/nights-{Scripts.ComputeKey(["set-up.sh"], Plan)}";
     }
 
@@ -65,7 +65,7 @@ internal sealed class Template
 
     private async Task SetUpGuests(string building, string scratch)
     {
-        await using var lab = new Lab($"{scratch}/template");
+        await using var lab = new Lab($"{scratch}/template", Guest.All);
         await lab.Create(Plan);
         await Task.WhenAll(Guest.All.Select(async guest =>
         {
@@ -75,9 +75,7 @@ internal sealed class Template
             await RunTar(lab.GetFolder(guest), "-cf", $"{building}/{guest}.tar", "--exclude=*.journal", "upper", "base");
         }));
 
-        var layers = Guest.All.SelectMany(guest => File.ReadAllText($"{lab.GetFolder(guest)}/base").Split(':'));
-        var packages = layers.Select(layer => $"{layer}/srv/debs").Where(Directory.Exists).SelectMany(Directory.GetFiles);
-        foreach (var package in packages.DistinctBy(GetPackageName))
+        foreach (var package in Guest.All.SelectMany(lab.ListPackageFiles).DistinctBy(GetPackageName))
         {
             File.CreateSymbolicLink($"{building}/pool/{GetPackageName(package)}.deb", package);
         }

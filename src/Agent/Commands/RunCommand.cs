@@ -183,6 +183,7 @@ internal static partial class RunCommand
             Rehearsals = rehearsals,
             GuestReboots = protections.GuestReboots,
             HostReboots = protections.HostReboots,
+            KernelRemovals = pve is null ? null : new RemoveKernelHandler(host, clock),
             HostCommands = new HostCommandHandler(host, node, terminal.Reads, clock, loggers.CreateLogger<HostCommandHandler>())
             {
                 Probe = config.ContainerProbe,

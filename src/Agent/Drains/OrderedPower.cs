@@ -87,10 +87,9 @@ internal sealed class OrderedPower(PveNode node)
         var said = "the time for the shutdown was over";
         if (deadline - node.Clock.GetUtcNow() is { TotalSeconds: >= 1 } left)
         {
-            // Proxmox VE accepts a timeout of two hours at most. A guest's own "down" delay replaces it.
-            var seconds = (int)Math.Min(left.TotalSeconds, 7200);
+            // Each guest gets Proxmox VE's 180 seconds, or its own "down" delay, because the others are down while it takes longer.
             var vms = string.Join(',', running.Select(guest => guest.Vmid));
-            string[] command = ["pvenode", "stopall", "--force-stop", "0", "--timeout", $"{seconds}", "--vms", vms];
+            string[] command = ["pvenode", "stopall", "--force-stop", "0", "--vms", vms];
             var end = await node.Try(command, left + CommandMargin);
             said = Describe(end);
             if (end.Problem is null)

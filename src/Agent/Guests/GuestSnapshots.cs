@@ -21,6 +21,7 @@ internal sealed class GuestSnapshots(GuestType type, string text, GuestConf? par
 
     private const string OwnerMark = " UTC. Made before an update by ";
     private const string TimeForm = "yyyy-MM-dd HH:mm";
+    private const int MostPending = 20;
 
     private readonly string[][] sections = [.. text.Split("\n[").Select(part => part.Split('\n', StringSplitOptions.TrimEntries))];
 
@@ -28,9 +29,19 @@ internal sealed class GuestSnapshots(GuestType type, string text, GuestConf? par
 
     public GuestConf Conf => field ??= parsed ?? GuestConf.Parse(type, text);
 
-    /// <summary>True when its next start applies changes that somebody has made while it ran.</summary>
-    public bool HasPendingChanges =>
-        sections.Skip(1).Any(lines => lines[0] is "PENDING]" or "pve:pending]" && lines.Skip(1).Any(line => line is not ""));
+    /// <summary>The keys that its next start changes or deletes. A snapshot doesn't save them, and a rollback discards them.</summary>
+    public string[] PendingKeys
+    {
+        get
+        {
+            var pending = sections.Skip(1).Where(lines => lines[0] is "PENDING]" or "pve:pending]").SelectMany(lines => lines.Skip(1));
+            var keys = pending.SelectMany(line => Value([line], "delete")?.Split(',', ';', ' ') ?? [line.Split(':')[0]]);
+            return [.. keys.Where(key => key is not "").Select(key => PlainText.Of(key.TrimStart('!'), 40)).Distinct().Take(MostPending)];
+        }
+    }
+
+    /// <summary>What a container's network interfaces are called inside it.</summary>
+    public string[] InterfaceNames => [.. Conf.Networks.Select(network => SubKeys.Get(Value(sections[0], network.Key), "name").ToString())];
 
     /// <summary>The volumes beside the first: a rollback takes them back too.</summary>
     public string[] DataVolumes

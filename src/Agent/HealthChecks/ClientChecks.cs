@@ -81,6 +81,7 @@ internal sealed class ClientChecks(
         {
             CheckType.Site => await sites.Discover(request, listeners[0], network, FirstTimeout),
             CheckType.Greeting when request.Id.Name is "SSH" && vmAddresses is not null => null, // the VM might ban its host for it
+            CheckType.Greeting when request.Id.IsDatabase && !MayGreetDatabase(request.Id, listeners) => null,
             CheckType.Greeting => await Greeting.Discover(request, network, FirstTimeout, stopping),
             _ => await CreateDnsChecks(network, FirstTimeout).Discover(request, observed.Names.Forwarder),
         };
@@ -98,6 +99,12 @@ internal sealed class ClientChecks(
         if (old.Id.Type is CheckType.Site && listeners.Any(RequestRules.MayRelayToDevice))
         {
             return old; // its program has opened a serial port since, which is no fault
+        }
+
+        // A database may have moved to an address where it can't be asked safely, or behind another first process of its container.
+        if (old.Id.IsDatabase && listeners is not [] && !MayGreetDatabase(old.Id, listeners))
+        {
+            return old;
         }
 
         var isStillHarmless = old.Id.Type switch
@@ -123,6 +130,10 @@ internal sealed class ClientChecks(
         var mayBeNetwork = vmAddresses is not null && !network.HasConnected && result.Failure?.Type is FailureType.NoAnswer;
         return mayBeNetwork ? result with { Kind = ProbeKind.Outside } : result;
     }
+
+    private bool MayGreetDatabase(CheckId database, Listener[] listeners) =>
+        vmAddresses is null && plan.ListAddresses(database, listeners) is not []
+        && listeners.All(listener => listener.IsClosedInside || RequestRules.MayBeGreeted(listener, database.Name));
 
     private IPAddress[] ListAddresses(CheckId request, Listener[] listeners) => vmAddresses is null
         ? plan.ListAddresses(request, listeners)

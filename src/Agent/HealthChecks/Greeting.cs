@@ -11,12 +11,20 @@ namespace NannyOrleans.Agent.HealthChecks;
 /// </summary>
 internal static class Greeting
 {
-    private const string Welcome = "ok";
+    public const string Welcome = "ok";
 
     /// <summary>Finds out how a server greets; null when it doesn't.</summary>
     public static async Task<HealthResult?> Discover(
-        HealthResult request, MachineNetwork network, TimeSpan timeout, CancellationToken stopping) =>
-        await Exchange(request.Id, network, timeout, stopping) is { } answer ? request with { Run = answer } : null;
+        HealthResult request, MachineNetwork network, TimeSpan timeout, CancellationToken stopping)
+    {
+        var answer = await Exchange(request.Id, network, timeout, stopping);
+        if (answer is null || (request.Id.IsDatabase && !DatabaseGreeting.IsLasting(answer)))
+        {
+            return null;
+        }
+
+        return request with { Run = answer };
+    }
 
     /// <summary>Repeats it. A server may go on refusing anonymous clients, but must not begin to.</summary>
     public static async Task<HealthResult> Repeat(HealthResult old, MachineNetwork network, TimeSpan timeout, CancellationToken stopping)
@@ -24,6 +32,11 @@ internal static class Greeting
         if (await Exchange(old.Id, network, timeout, stopping) is not { } answer)
         {
             return new(old.Id, FailureType.NoAnswer);
+        }
+
+        if (answer is DatabaseGreeting.StartingUp)
+        {
+            return new(old.Id, FailureType.StillStarting);
         }
 
         var isAsBefore = answer is Welcome || answer == (old.Run ?? answer);
@@ -43,6 +56,8 @@ internal static class Greeting
                 : connection;
             return server.Name switch
             {
+                CheckId.PostgreSql => await DatabaseGreeting.GreetPostgreSql(stream, limit.Token),
+                CheckId.MySql => await DatabaseGreeting.GreetMySql(stream, limit.Token),
                 "MQTT" => await ConnectMqtt(stream, limit.Token),
                 "SMB" => await NegotiateSmb(stream, limit.Token),
                 "Redis" => await Ask("PING", stream, limit.Token, "+PONG", "-NOAUTH", "-DENIED", "-NOPERM", "-BUSY"),

@@ -75,8 +75,17 @@ internal sealed class GuestActivity(TimeProvider clock)
     {
         lock (gate)
         {
-            var changed = guests.GetValueOrDefault(provider);
-            return changed is { Changes: > 0 } || changed?.ChangedAt > guests.GetValueOrDefault(dependent)?.CheckedAt;
+            return WasChangedSince(provider, guests.GetValueOrDefault(dependent)?.CheckedAt);
+        }
+    }
+
+    /// <summary>True when a guest is being changed, or has been since a time.</summary>
+    public bool WasChangedSince(Vmid vmid, DateTimeOffset? time)
+    {
+        lock (gate)
+        {
+            var changed = guests.GetValueOrDefault(vmid);
+            return changed is { Changes: > 0 } || changed?.ChangedAt > time;
         }
     }
 

@@ -38,7 +38,10 @@ internal static class GuestDevices
             "ide" or "sata" or "scsi" or "virtio" => SubKeys.Get(value, "file", bare: true).ToString(),
             _ => string.Empty,
         };
-        return path.StartsWith("/dev/", StringComparison.Ordinal) ? [path] : [];
+
+        // A framebuffer only exists while a monitor is plugged in.
+        var isFramebuffer = path.StartsWith("/dev/fb", StringComparison.Ordinal);
+        return path.StartsWith("/dev/", StringComparison.Ordinal) && !isFramebuffer ? [path] : [];
     }
 
     private static string NameUsb(string device) => Usb + device.ToLowerInvariant().Replace("0x", string.Empty, StringComparison.Ordinal);

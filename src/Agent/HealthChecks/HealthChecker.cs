@@ -12,7 +12,6 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
 {
     private const int FollowUpTries = 3;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan PctStartTime = TimeSpan.FromSeconds(2);
 
     /// <summary>False for the copy of a rehearsal.</summary>
     public bool HasNetwork { get; init; } = true;
@@ -36,9 +35,6 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
     };
 
     public ProviderWatch Providers => field ??= new(guest, order, Activity);
-
-    // A slow service must get as much time for its tries as it would if each of them had to start pct.
-    private TimeSpan RetryPause => Observer.HasAttachedDirectly ? Pause + PctStartTime : Pause;
 
     /// <summary>Finds out what can be checked, and returns the results that later checks are compared with.</summary>
     public async Task<ProbeResult[]> CheckBefore()
@@ -65,8 +61,9 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
         IReadOnlyList<CheckId>? removed = null)
     {
         var results = before.ToChecks();
+        var began = clock.GetUtcNow();
         var outcome = await Watch(results, CreateWatch());
-        if (outcome.Failed is not [] && await Providers.WaitForChanges())
+        if (outcome.Failed is not [] && Providers.WasAnyChangedSince(began) && await Providers.WaitForChanges())
         {
             outcome = await Watch(results, CreateWatch());
         }
@@ -85,14 +82,15 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
     /// <summary>
     /// Runs the order's follow-up check. A machine that was healthy gets a few tries, because somebody may be restarting a service.
     /// </summary>
-    public async Task<HealthOutcome> CheckLater()
+    /// <param name="weighsProviders">False before a lossless repair, which only waits for providers that aren't healthy now.</param>
+    public async Task<HealthOutcome> CheckLater(bool weighsProviders = true)
     {
         var comparison = new FollowUpComparison(order);
         var before = order.Before.ToChecks();
         for (var triesLeft = order.Look!.IsWorse ? 1 : FollowUpTries; ; triesLeft--)
         {
             var outcome = comparison.Judge(await Observer.Observe(before));
-            if (outcome.Failed is [] || (triesLeft is 1 && (order.Look.IsWorse || outcome.Doubt is not null)))
+            if (outcome.Failed is [] || (triesLeft is 1 && (order.Look.IsWorse || outcome.Doubt is not null || !weighsProviders)))
             {
                 return outcome;
             }
@@ -102,8 +100,27 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
                 return outcome with { Doubt = await Providers.FindDoubt(outcome.Failed) };
             }
 
-            await Task.Delay(RetryPause, clock, stopping);
+            await Task.Delay(Pause, clock, stopping);
         }
+    }
+
+    /// <summary>Waits until a machine is as healthy as before a restart of its services. Says what is wrong if it isn't in time.</summary>
+    public async Task<string?> WaitForRestart(IReadOnlyList<ProbeResult> before, TimeSpan limit, bool waitsUntilSteady = false)
+    {
+        var results = before.ToChecks();
+        var watch = new HealthWatch(results, order.Policy) { WaitsUntilSteady = waitsUntilSteady };
+        var began = clock.GetTimestamp();
+        while (clock.GetElapsedTime(began) < limit)
+        {
+            if (watch.Take(await Observer.Observe(results), clock.GetElapsedTime(began)) is { } outcome)
+            {
+                return outcome.Failed.Count is 0 ? null : CheckText.Summarize(outcome.Failed);
+            }
+
+            await Task.Delay(Pause / 3, clock, stopping);
+        }
+
+        return "its services did not finish starting";
     }
 
     /// <summary>Feeds observations to a watch until it has an outcome.</summary>
@@ -122,7 +139,7 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
                 return outcome;
             }
 
-            await Task.Delay(watch.IsFailing ? RetryPause : Pause, clock, stopping);
+            await Task.Delay(Pause, clock, stopping);
         }
     }
 

@@ -1,5 +1,7 @@
+using System.Globalization;
 using System.Text;
 using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Agent.HealthChecks;
@@ -9,6 +11,8 @@ namespace NannyOrleans.Agent.HealthChecks;
 /// </summary>
 internal static class HealthScripts
 {
+    private static readonly string[] FailureFacts = ["repair-services.sh", "observe-failure.sh"];
+    private static readonly string[] IsolationFacts = ["observe.sh", "external-data.sh", "observe-isolation.sh"];
     private static readonly string[] ServiceRules = ["services.sh", "service-kinds.sh"];
     private static readonly string[] WriteRules = ["written-files.sh", "observe-writes.sh"];
 
@@ -32,6 +36,19 @@ internal static class HealthScripts
         return Build([.. ServiceRules, "observe.sh", "observe-reboot.sh"], "observe_reboot", "restart-check", [kind]);
     }
 
+    /// <summary>Lists the facts that decide about an isolation.</summary>
+    public static string[] ObserveIsolation() => Build(IsolationFacts, "observe_isolation", "isolation", []);
+
+    /// <summary>Restarts services and containers together, so that they save what they only have in memory.</summary>
+    public static string[] RestartApplications(IEnumerable<string> names) => Build(IsolationFacts, "restart_applications", "flush", names);
+
+    /// <summary>Lists the terminals that were used since <see cref="RestartApplications"/>.</summary>
+    public static string[] ObserveTerminals() => Build(IsolationFacts, "observe_terminals", "terminals", []);
+
+    /// <summary>Takes fingerprints of these SQLite databases and of all open ones.</summary>
+    public static string[] ObserveDatabases(IEnumerable<CheckId> databases) =>
+        Build(["observe.sh", "observe-databases.sh"], "observe_databases", "databases", databases.Select(id => id.Name));
+
     /// <summary>Prints those of the units that no longer exist.</summary>
     public static string[] ListRemovedUnits(IEnumerable<string> units) => Build(["observe.sh"], "list_removed_units", "dropped", units);
 
@@ -44,15 +61,27 @@ internal static class HealthScripts
         [.. ServiceRules, "repair-services.sh"], "is_dry_run=1\nrepair_services", "repairable",
         [string.Join(',', order.Never), .. services]);
 
+    /// <summary>Prints the last log lines of units and containers.</summary>
+    public static string[] PrintLogs(IEnumerable<CheckId> units) => Build(FailureFacts, "print_logs", "logs", units.Select(id => $"{id}"));
+
+    /// <summary>Lists when units and containers were stopped, and which packages they belong to.</summary>
+    public static string[] ObserveStops(IEnumerable<CheckId> units) =>
+        Build(FailureFacts, "observe_stops", "stops", units.Select(id => $"{id}"));
+
     /// <summary>Prints the machine's Unix time.</summary>
     public static string[] ReadClock() => Build([], "date +%s; :", "clock", []);
 
     /// <summary>Lists the data that was written since a time of the machine's own clock.</summary>
-    public static string[] ObserveWrites(long unixTime) => Build(WriteRules, "observe_writes", "writes", [$"{unixTime}"]);
+    public static string[] ObserveWrites(decimal unixTime) =>
+        Build(WriteRules, "observe_writes", "writes", [unixTime.ToString(CultureInfo.InvariantCulture)]);
 
     /// <summary>The same after pausing the services, so that nothing is written between the search and a rollback.</summary>
     public static string[] PauseAndObserveWrites(long unixTime, bool isContainer) =>
         Build(WriteRules, "observe_writes", "writes", [$"{unixTime}", isContainer ? "container" : "machine"]);
+
+    /// <summary>Pauses the services without a search.</summary>
+    public static string[] PauseServices(bool isContainer) =>
+        Build(["observe-writes.sh"], "pause_only", "pause", [isContainer ? "container" : "machine"]);
 
     /// <summary>Resumes the services after a rollback that did not happen.</summary>
     public static string[] ResumeServices() => Build(["observe-writes.sh"], "resume_services", "resume", []);

@@ -25,9 +25,6 @@ internal sealed class MachineObserver(Host host, PveGuest? guest, ProtectionOrde
     /// <summary>How long somebody's backup has kept the VM frozen while it was being observed.</summary>
     public TimeSpan FrozenTime => channel?.Frozen ?? TimeSpan.Zero;
 
-    /// <summary>True once a container has been entered without <c>pct</c>.</summary>
-    public bool HasAttachedDirectly { get; private set; }
-
     /// <summary>Runs all health checks once.</summary>
     /// <param name="before">The results whose requests are repeated; null to find out what can be checked.</param>
     public async Task<MachineObservation> Observe(IReadOnlyList<HealthResult>? before)
@@ -65,7 +62,6 @@ internal sealed class MachineObserver(Host host, PveGuest? guest, ProtectionOrde
     public async Task<string> RunInside(string[] script, int seconds)
     {
         GuestType? type = guest is null ? null : (await guest.Read()).Type;
-        HasAttachedDirectly = type is GuestType.Lxc && guest!.Node.Entry.IsDirect;
         string[] command = type switch
         {
             GuestType.Lxc => [.. guest!.Node.Entry.BuildPrefix(guest.Vmid), .. script],

@@ -7,6 +7,8 @@ using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Health.Checks;
 using NannyOrleans.Health.Observations;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Agent.HealthChecks;
 
@@ -104,7 +106,7 @@ internal sealed class NodeChecks(PveNode node)
     private async Task<IEnumerable<HealthResult>> CheckGuestDevices(IReadOnlyList<HealthResult>? before)
     {
         string[] devices = before is null
-            ? await node.Read(ListGuestDevices)
+            ? await ListGuestDevices()
             : [.. before.Where(old => old.Id.Type is CheckType.GuestDevice).Select(old => old.Id.Name)];
         var existing = ListEntries("/sys/bus/pci/devices").Select(path => GuestDevices.Pci + Path.GetFileName(path)).ToHashSet();
         foreach (var path in ListEntries("/sys/bus/usb/devices"))
@@ -123,12 +125,36 @@ internal sealed class NodeChecks(PveNode node)
             new(CheckType.GuestDevice, device), existing.Contains(device) ? null : new CheckFailure(FailureType.Gone)));
     }
 
-    private string[] ListGuestDevices()
+    private async Task<string[]> ListGuestDevices()
+    {
+        var devices = new List<string>();
+        foreach (var (type, vmid, ofGuest) in await node.Read(ListConfiguredDevices))
+        {
+            if (ofGuest is not [] && (await new GuestProcesses(host).Find(type, vmid, node.Stopping)).Status is not GuestStatus.Stopped)
+            {
+                devices.AddRange(ofGuest.Select(device => PlainText.Of(device, LongestDevice)));
+            }
+        }
+
+        return [.. devices.Distinct().Order(StringComparer.Ordinal).Take(MostOfEachKind)];
+    }
+
+    private List<(GuestType Type, Vmid Vmid, string[] Devices)> ListConfiguredDevices()
     {
         var files = PveFiles.Read(host, node.Name);
-        var confs = (files.Lxc?.Values ?? []).Concat(files.Qemu?.Values ?? []).OfType<string>();
-        var devices = confs.SelectMany(conf => GuestDevices.List(conf, FindMapped)).Select(device => PlainText.Of(device, LongestDevice));
-        return [.. devices.Distinct().Order(StringComparer.Ordinal).Take(MostOfEachKind)];
+        var guests = new List<(GuestType, Vmid, string[])>();
+        foreach (var (type, confs) in new[] { (GuestType.Lxc, files.Lxc), (GuestType.Qemu, files.Qemu) })
+        {
+            foreach (var (name, conf) in confs ?? new Dictionary<string, string?>())
+            {
+                if (conf is not null && Vmid.TryParse(Path.GetFileNameWithoutExtension(name), null, out var vmid))
+                {
+                    guests.Add((type, vmid, [.. GuestDevices.List(conf, FindMapped)]));
+                }
+            }
+        }
+
+        return guests;
     }
 
     // A mapping has one "map" line for each node, which a ConfigSection would reduce to the last.

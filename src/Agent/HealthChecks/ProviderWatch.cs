@@ -32,6 +32,14 @@ internal sealed class ProviderWatch(PveGuest? guest, ProtectionOrder order, Gues
     /// <summary>True while this host is changing a provider.</summary>
     public bool IsAnyChanging => Array.Exists(providers, provider => activity?.IsChanging(provider.Vmid) is true);
 
+    /// <summary>True when this host is changing a provider, or has been since a time.</summary>
+    public bool WasAnyChangedSince(DateTimeOffset time) =>
+        Array.Exists(providers, provider => activity?.WasChangedSince(provider.Vmid, time) is true);
+
+    /// <summary>Says why a restart or revert has to wait for a provider; null when they are all healthy now.</summary>
+    public async Task<string?> FindReasonToWait(IReadOnlyList<HealthResult> failed) =>
+        ProviderRule.FindReasonToWait(failed, await Observe());
+
     /// <summary>Says why failures may be a provider's fault; null when no provider explains them.</summary>
     public async Task<string?> FindDoubt(IReadOnlyList<HealthResult> failed) => ProviderRule.FindDoubt(failed, await Observe());
 
@@ -49,7 +57,7 @@ internal sealed class ProviderWatch(PveGuest? guest, ProtectionOrder order, Gues
                 state = state with { Before = builtIn, Observed = await Observe(provider, builtIn) };
             }
 
-            states.Add(state);
+            states.Add(state with { IsChangingNow = activity?.IsChanging(provider.Vmid) is true });
         }
 
         return states;

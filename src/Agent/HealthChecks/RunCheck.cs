@@ -13,11 +13,11 @@ namespace NannyOrleans.Agent.HealthChecks;
 /// The health check at the end of a run. A service that has lost its database or DNS server often stays broken after these are back, so
 /// it is restarted once if the schedule allows that.
 /// </summary>
-internal sealed class RunCheck(PveGuest? guest, HealthChecker checker, ProtectionOrder order, JournalEntry entry, JobSteps journal)
+internal sealed class RunCheck(
+    PveGuest? guest, HealthChecker checker, ProtectionOrder order, JournalEntry entry, JobSteps journal, UpdateLog log)
 {
     private const string RepairBegun = "repair-begun";
     private const int TriesBeforeRepair = 3;
-    private const int RepairSeconds = 600;
 
     private readonly HealthResult[] before = order.Before.ToChecks();
 
@@ -49,6 +49,9 @@ internal sealed class RunCheck(PveGuest? guest, HealthChecker checker, Protectio
                 return;
             }
 
+            log.AddLines(await new ServiceRepair(checker.Observer, journal).ReadLogs(outcome.Failed, before));
+            log.Save();
+
             // A restart can't help while a provider is down, and a proxy that can't resolve its backends wouldn't start again.
             providers = await checker.Providers.Observe();
             if (mayRepair && ProviderRule.FindBroken(providers) is null)
@@ -64,7 +67,6 @@ internal sealed class RunCheck(PveGuest? guest, HealthChecker checker, Protectio
     private Task<HealthOutcome> Watch(int? tries) =>
         checker.Watch(before, new(before, order.Policy with { Tries = tries }) { Only = RunComparison.ListLastingChecks(before) });
 
-    // It is noted before it begins, so that a restarted agent doesn't restart anything a second time.
     private async Task Repair(HealthOutcome outcome)
     {
         var services = RunComparison.ChooseRestarts(outcome.Failed, before, await checker.Observer.Observe(before));
@@ -73,18 +75,7 @@ internal sealed class RunCheck(PveGuest? guest, HealthChecker checker, Protectio
             return;
         }
 
-        await journal.Once(RepairBegun, string.Join(' ', services));
-        await journal.Once("repair", async () =>
-        {
-            try
-            {
-                return await checker.Observer.RunInside(HealthScripts.RepairServices(order.Look!.Repair!, services), RepairSeconds);
-            }
-            catch (StepException failure)
-            {
-                return $"left\t{string.Join(", ", services)}\t{failure.Message}";
-            }
-        });
+        await new ServiceRepair(checker.Observer, journal).Restart("repair", order.Look!.Repair!, services);
     }
 
     private void Finish(HealthOutcome outcome, List<ProviderState> providers, string repairOutput)
@@ -110,6 +101,10 @@ internal sealed class RunCheck(PveGuest? guest, HealthChecker checker, Protectio
         if (ProviderRule.FindBroken(providers) is { } broken)
         {
             sentences.Add($"{Wording.Capital(broken)}, so fix that first.");
+            if (order.Look!.Repair is not null && !journal.Has(RepairBegun))
+            {
+                evidence = evidence with { Repair = RepairReport.Nothing with { IsPostponed = true } };
+            }
         }
         else if (changed is not null)
         {

@@ -27,18 +27,21 @@ internal sealed class BootTrialFiles(Host host)
 
         if (texts.Value($"{State}/trial", []) is { } trial)
         {
-            return trial.Split(' ')[0] == pinned;
+            var kernels = trial.Split(' ');
+            return kernels[0] == pinned || (kernels.ElementAtOrDefault(1) == pinned && File.Exists(host.At($"{State}/failed")));
         }
 
         return texts.Value($"{State}/pin", []) == pinned
             && File.GetLastWriteTimeUtc(host.At($"{State}/pin")) == File.GetLastWriteTimeUtc(host.At(Pin));
     }
 
-    /// <summary>The kernel that has failed; null for none, and once the owner has removed or replaced the pin that followed.</summary>
-    public FailedKernel? ReadFailure() =>
-        OwnsPin() && new HostTexts(host).Read($"{State}/failed", [])?.Split('\n') is [var kernel, var reason, ..]
-            ? new(PlainText.Of(kernel, 200), PlainText.Of(reason, 200))
-            : null;
+    /// <summary>The kernels that have failed, the latest first; empty once the owner has removed or replaced our pin.</summary>
+    public FailedKernel[] ReadFailures()
+    {
+        var lines = OwnsPin() ? new HostTexts(host).Read($"{State}/failed", [])?.Split('\n') : null;
+        var pairs = (lines ?? []).Chunk(2).Where(pair => pair.Length is 2);
+        return [.. pairs.Select(pair => new FailedKernel(PlainText.Of(pair[0], 200), PlainText.Of(pair[1], 200)))];
+    }
 }
 
 /// <summary>A kernel from which the host has fallen back, and why.</summary>

@@ -70,6 +70,21 @@ internal sealed class HostFacts(Host host)
         return null;
     }
 
+    /// <summary>Lists the network interfaces that belong to no guest; null when they can't all be listed.</summary>
+    public string[]? ListInterfaces()
+    {
+        try
+        {
+            var names = Directory.EnumerateDirectories(host.At("/sys/class/net")).Select(path => PlainText.Of(Path.GetFileName(path)));
+            string[] own = [.. names.Where(name => !IsGuests(name)).Order(StringComparer.Ordinal)];
+            return own.Length > MostInterfaces ? null : own;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     private (bool? Required, string? Reason) Reboot(HostSeen seen, KernelSeen kernel)
     {
         if (seen.Os is not { } os || !(os.Id is "debian" or "ubuntu" || os.IdLike.Contains("debian") || os.IdLike.Contains("ubuntu")))
@@ -164,6 +179,7 @@ internal sealed class HostFacts(Host host)
         || name.StartsWith("fwbr", StringComparison.Ordinal) || name.StartsWith("fwpr", StringComparison.Ordinal) || name.StartsWith("fwln", StringComparison.Ordinal);
 
     private const int MostAddresses = 256;
+    private const int MostInterfaces = 10_000;
     private const long MostSeconds = 253_402_300_799; // the end of the year 9999
 }
 

@@ -20,7 +20,8 @@ internal sealed class KernelReadiness(Host host)
             return null;
         }
 
-        if (!HasInitrd(next))
+        var kernels = new PveKernels(host);
+        if (!kernels.HasInitrd(next) && kernels.UsesInitrds())
         {
             return $"Kernel {next} has no initrd. Create it: update-initramfs -c -k {next}";
         }
@@ -38,6 +39,13 @@ internal sealed class KernelReadiness(Host host)
 
         var before = await FindModules(running, loaded, cancellationToken) ?? [];
         string[] missing = [.. loaded.Where(name => IsMissing(name, built, before))];
+
+        // DKMS may rename a module's file, as Debian does with NVIDIA's. Then all that it has built for the running kernel must be there.
+        if (missing.Any(name => !before.ContainsKey(name)) && await HasAllDkmsModules(running, next, cancellationToken))
+        {
+            missing = Array.FindAll(missing, before.ContainsKey);
+        }
+
         return missing is [] ? null
             : $"These modules are in use, but were not built for kernel {next}: {Wording.FirstOf(missing, MostNamed)}. "
                 + $"Install proxmox-default-headers, then run: dkms autoinstall -k {next}";
@@ -66,14 +74,20 @@ internal sealed class KernelReadiness(Host host)
 
     private static bool IsInKernelTree(string path) => path.StartsWith("kernel/", StringComparison.Ordinal);
 
-    // A host on which no kernel has an initrd boots in some other way.
-    private bool HasInitrd(string kernel) => new FileInfo(host.At($"/boot/initrd.img-{kernel}")) is { Exists: true, Length: > 0 }
-        || !Directory.EnumerateFiles(host.At("/boot"), "initrd.img-*").Any();
+    private async Task<bool> HasAllDkmsModules(string running, string next, CancellationToken cancellationToken)
+    {
+        const string Built = "^updates/[^:]*[.]ko";
+        var before = await FindFiles(running, Built, cancellationToken);
+        var after = await FindFiles(next, Built, cancellationToken);
+        return before?.Count > 0 && after is not null && before.Keys.All(after.ContainsKey);
+    }
+
+    private Task<Dictionary<string, string>?> FindModules(string kernel, string[] names, CancellationToken cancellationToken) =>
+        FindFiles(kernel, $"^[^:]*/({string.Join('|', names).Replace("_", "[_-]", StringComparison.Ordinal)})[.]ko", cancellationToken);
 
     // Maps the names of modules to their paths. The agent's own unit hides the modules from it.
-    private async Task<Dictionary<string, string>?> FindModules(string kernel, string[] names, CancellationToken cancellationToken)
+    private async Task<Dictionary<string, string>?> FindFiles(string kernel, string pattern, CancellationToken cancellationToken)
     {
-        var pattern = $"^[^:]*/({string.Join('|', names).Replace("_", "[_-]", StringComparison.Ordinal)})[.]ko";
         string[] arguments = ["-oE", pattern, host.At($"/lib/modules/{kernel}/modules.dep")];
         var end = await new Programs(host).RunApart("grep", arguments, Limit, 64 << 10, cancellationToken);
         if (end.ExitCode is not (0 or 1))

@@ -23,12 +23,15 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
     private readonly HostTexts texts = new(host);
     private readonly DiskSpace disks = new(DiskLimit);
 
+    private BootLoader Loader => field ??= new(host, kernels, clock);
+
     /// <summary>All of them. What cannot be read is null and among the problems.</summary>
     public async Task<HostSeen> Read(NodeName node, List<string> problems, CancellationToken cancellationToken)
     {
         var seen = facts.Read(problems);
         var (next, pinned, unknown) = kernels.Next(problems);
         var (required, reason) = Reboot(seen.KernelRunning, next, pinned, unknown, facts.RebootMarker());
+        var boot = await Loader.Read(seen.KernelRunning, cancellationToken);
         var subscription = repositories.Subscription(problems);
         var listsAt = repositories.ListsAt();
         var wrong = repositories.Problems(subscription, listsAt, clock.GetUtcNow(), problems);
@@ -41,14 +44,17 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
             GuestTasks = RunningTasks.Recent(texts.Read(ActiveTasks, []) ?? string.Empty)
                 .Where(task => task.Type is "vzcreate" or "qmcreate" or "vzrestore" or "qmrestore" or "vzdestroy" or "qmdestroy")
                 .Take(MostTasks).ToArray() is [_, ..] recent ? recent : null,
+            Interfaces = facts.ListInterfaces(),
             RootFreeBytes = Free(space[0]),
             BootFreeBytes = Free(space[1]),
             BootPartitions = await bootPartitions.Read(cancellationToken),
             ZfsPools = ZfsPools.Read(host, texts, problems),
-            KernelNewest = next,
+            Boot = boot,
+            KernelNewest = boot.Fault is null ? next : boot.Kernel,
             KernelPinnedOnce = kernels.IsPinnedOnce(),
-            KernelProblem = await new KernelReadiness(host).FindProblem(seen.KernelRunning, next, cancellationToken),
-            FailedKernel = new BootTrialFiles(host).ReadFailure()?.Release,
+            KernelProblem =
+                DescribeWrongDefault(boot) ?? await new KernelReadiness(host).FindProblem(seen.KernelRunning, next, cancellationToken),
+            FailedKernel = new BootTrialFiles(host).ReadFailures().FirstOrDefault()?.Release,
             RebootRequired = required,
             RebootReason = reason is null ? null : PlainText.Of(reason),
             PendingUpdates = updates,
@@ -75,6 +81,20 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
         _ when marker is not null => (true, marker),
         _ => (null, unknown ?? "the running kernel is not known"),
     };
+
+    // An older server knows only this text, so it also has the fault.
+    private string? DescribeWrongDefault(BootSeen boot)
+    {
+        if (boot.Fault is not null)
+        {
+            return $"The next boot would start kernel {boot.Kernel}, but {boot.Fault}";
+        }
+
+        var expected = kernels.FindExpectedDefault();
+        return boot.Kernel is null || expected is null || boot.Kernel == expected ? null
+            : $"Its boot loader would start kernel {boot.Kernel} instead of {expected}. Run proxmox-boot-tool refresh, "
+                + "or check GRUB_DEFAULT in /etc/default/grub and run update-grub";
+    }
 
     // Null is never "none": what is in its way is said.
     private List<string>? Tasks(List<string> problems)

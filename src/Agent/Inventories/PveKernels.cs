@@ -1,6 +1,7 @@
 using System.Text;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Protocol;
+using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Agent.Inventories;
 
@@ -17,8 +18,8 @@ internal sealed class PveKernels(Host host)
     private List<string> installed = [];
 
     /// <summary>
-    /// The pinned kernel, else the newest that is installed and has its image in <c>/boot</c>. The pin of a trial boot only counts while
-    /// the newest kernel is the one that has failed.
+    /// The pinned kernel, else the newest that is installed and has its image in <c>/boot</c>. Our own pin after a failed trial boot only
+    /// keeps the failed kernels from booting, so any other new kernel is next.
     /// </summary>
     /// <returns>Its release, and whether it is pinned; else null and why it cannot be told.</returns>
     public (string? Release, bool Pinned, string? Problem) Next(List<string> problems)
@@ -28,22 +29,48 @@ internal sealed class PveKernels(Host host)
             return (null, false, problem);
         }
 
-        string? newest = null;
-        foreach (var release in installed)
-        {
-            newest = IsBootable(release) && (newest is null || DebianVersion.Order.Compare(release, newest) > 0) ? release : newest;
-        }
+        var trial = new BootTrialFiles(host);
+        var failed = trial.ReadFailures().Select(failure => failure.Release).ToArray();
+        var newest = installed.Where(IsBootable).Except(failed).Max(DebianVersion.Order);
+        var lasting = texts.Value(BootTrialFiles.Pin, problems);
+        var isOutdated = trial.OwnsPin() && (lasting != newest || !failed.Any(IsBootable));
 
         // A pin for the next boot only goes before a lasting one.
-        var trial = new BootTrialFiles(host);
-        var isOutdated = trial.OwnsPin() && trial.ReadFailure()?.Release != newest;
-        if ((texts.Value(NextBootPin, problems) ?? (isOutdated ? null : texts.Value(BootTrialFiles.Pin, problems))) is { } pin)
+        if ((texts.Value(NextBootPin, problems) ?? (isOutdated ? null : lasting)) is { } pin)
         {
             return IsBootable(pin) ? (pin, true, null) : (null, true, $"the kernel {pin} is pinned, but there is no /boot/vmlinuz-{pin}");
         }
 
         return newest is null ? (null, false, "dpkg knows no Proxmox VE kernel that is in /boot") : (newest, false, null);
     }
+
+    /// <summary>The kernel that should be the boot loader's default. Unlike <see cref="Next"/>, it follows our own pin too.</summary>
+    public string? FindExpectedDefault() => FindPinOfNextBoot() ?? texts.Value(BootTrialFiles.Pin, []) ?? Next([]).Release;
+
+    /// <summary>The kernel that is pinned for the next boot alone; null for none.</summary>
+    public string? FindPinOfNextBoot() => texts.Value(NextBootPin, []);
+
+    /// <summary>The kernel that the owner has pinned for good; null for none.</summary>
+    public string? FindOwnersPin() => new BootTrialFiles(host).OwnsPin() ? null : texts.Value(BootTrialFiles.Pin, []);
+
+    /// <summary>Lists Proxmox's kernels in <c>/boot</c>, oldest first.</summary>
+    public InstalledKernel[] List()
+    {
+        var configured = Installed() is null ? installed : [];
+        var added = new AddedKernels(host).Read();
+        var usesInitrds = UsesInitrds();
+        var releases = ListBootFiles("vmlinuz-*-pve").Select(name => PlainText.Of(name["vmlinuz-".Length..], 200));
+        return
+        [
+            .. releases.Order(DebianVersion.Order).TakeLast(BootSeen.MaxKernels).Select(release => new InstalledKernel(
+                release, IsComplete: configured.Contains(release) && (!usesInitrds || HasInitrd(release)), added.Contains(release))),
+        ];
+    }
+
+    /// <summary>False for a node on which no kernel has an initrd, because that one boots in some other way.</summary>
+    public bool UsesInitrds() => ListBootFiles("initrd.img-*").Length > 0;
+
+    public bool HasInitrd(string release) => new FileInfo(host.At($"/boot/initrd.img-{release}")) is { Exists: true, Length: > 0 };
 
     /// <summary>Whether a kernel is pinned for the next boot alone; null when that can't be read.</summary>
     public bool? IsPinnedOnce()
@@ -127,6 +154,18 @@ internal sealed class PveKernels(Host host)
         {
             known = null;
             return e.Message;
+        }
+    }
+
+    private string[] ListBootFiles(string pattern)
+    {
+        try
+        {
+            return [.. Directory.EnumerateFiles(host.At("/boot"), pattern).Select(path => Path.GetFileName(path))];
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return []; // the boot loader can't be read then either, which is reported
         }
     }
 

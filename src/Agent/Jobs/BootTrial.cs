@@ -35,8 +35,11 @@ internal sealed class BootTrial(Host host, TimeProvider clock)
         }
 
         // The setting was turned off after a failure, whose pin would keep a newer kernel from booting.
-        return BringsNewKernel(seen) && files.Exist ? (await Run("remove")).Problem : null;
+        return BringsNewKernel(seen) ? await Settle(seen.Next!) : null;
     }
+
+    /// <summary>Moves our pin to a kernel, or ends it if no failed kernel is newer. Returns the error, or null.</summary>
+    public async Task<string?> Settle(string kernel) => files.Exist ? (await Run("settle", kernel)).Problem : null;
 
     /// <summary>Ends a trial whose reboot has not happened. Should that fail, the next boot cleans up.</summary>
     public async Task CallOff()
@@ -56,7 +59,7 @@ internal sealed class BootTrial(Host host, TimeProvider clock)
             await Task.Delay(TimeSpan.FromSeconds(1), clock, stopping);
         }
 
-        return files.ReadFailure() is { } failure && failure.Release == tried ? failure : null;
+        return files.ReadFailures().FirstOrDefault(failure => failure.Release == tried);
     }
 
     /// <summary>Removes all that the script has put on this host. Returns what the owner should know; null for nothing.</summary>

@@ -40,6 +40,9 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     /// <summary>Restarts this machine.</summary>
     public IJobHandler<RebootHost>? HostReboots { get; init; }
 
+    /// <summary>Removes kernels; null outside Proxmox VE.</summary>
+    public IJobHandler<RemoveKernel>? KernelRemovals { get; init; }
+
     /// <summary>Carries out what is one command of Proxmox VE's or Ceph's.</summary>
     public IJobHandler<Job>? HostCommands { get; init; }
 
@@ -457,6 +460,7 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
         PatchVm vm when Vms is not null => Vms.Run(vm, entry, Progress(entry, cancelled), stopping),
         RebootGuest reboot when GuestReboots is not null => GuestReboots.Run(reboot, entry, Progress(entry, cancelled), stopping),
         RebootHost reboot when HostReboots is not null => HostReboots.Run(reboot, entry, Progress(entry, cancelled), stopping),
+        RemoveKernel removal when KernelRemovals is not null => KernelRemovals.Run(removal, entry, Progress(entry, cancelled), stopping),
         SetMaintenance or SetCephFlag or RestartCeph or MigrateGuest or PowerGuest or UpgradeAgent or MailRoot
             when HostCommands is not null =>
             HostCommands.Run(job, entry, Progress(entry, cancelled), stopping),

@@ -57,13 +57,13 @@ internal static class PatchChecks
         { Script: null } => "there is no script",
         _ when !IsPlainName(job.Script.Name) => $"'{PlainText.Of(job.Script.Name ?? string.Empty, 80)}' is not a script's name",
         _ when job.Script.Sha256 is not { Length: 64 } hash || !hash.All(char.IsAsciiHexDigitLower) => $"the SHA-256 of {job.Script.Name} is not 64 hex digits",
-        { Versions: { } pins } when pins.Count > PackagePattern.MaxCount || !pins.All(PackagePattern.IsPin) =>
+        _ when !ArePins(job.Versions) || !ArePins(job.HeldVersions) || !ArePins(job.BlockedVersions) =>
             $"the versions are not up to {PackagePattern.MaxCount} of the form name=version",
         { Manifests: { } facts } when !ManifestFact.AreValid(facts) =>
             $"the manifests are not up to {ManifestFact.MaxCount} of the form digest:platform:digest",
         { KnownPackages: { } list } when list.Length is not 64 || !list.All(char.IsAsciiHexDigitLower) =>
             "the id of the list of packages is not a SHA-256 of 64 hex digits",
-        { SaveDays: < 1 or > 365 } => "the previous versions are not kept for 1 to 365 days",
+        { SaveDays: < 1 or > 365 } or { SaveUntilBootDays: < 1 or > 365 } => "the previous versions are not kept for 1 to 365 days",
         { Revert: not null } => "a revert needs a protection",
         { RestartServices: not null, Mode: PatchMode.DryRun } => "a check for updates restarts no service",
         { RestartServices: not null } or { NeverRestart: not null } when !AreServices(NeverRestarted(job)) =>
@@ -218,6 +218,20 @@ internal static class PatchChecks
             yield return restart.Alone ? "NANNY_RESTART_SERVICES=alone" : "NANNY_RESTART_SERVICES=after";
         }
 
+        if (job.HeldVersions is [_, ..] held)
+        {
+            yield return $"NANNY_HELD_VERSIONS={string.Join(',', held)}";
+        }
+
+        if (job.KeepsBlocks)
+        {
+            yield return "NANNY_KEEP_BLOCKS=1";
+        }
+        else if (job.BlockedVersions is [_, ..] blocked)
+        {
+            yield return $"NANNY_BLOCKED_VERSIONS={string.Join(',', blocked)}";
+        }
+
         if (job.Manifests is [_, ..] facts)
         {
             yield return $"NANNY_MANIFESTS={string.Join(',', facts)}";
@@ -243,9 +257,20 @@ internal static class PatchChecks
             yield return "NANNY_REMOVE_OLD_KERNELS=1";
         }
 
+        if (job is PatchHost { DebianSecurity: true, SecurityOnly: true } ofNode)
+        {
+            yield return $"NANNY_DEBIAN_FIXES={job.Id}";
+            yield return $"NANNY_FIXES_SEEN_BEFORE={ofNode.FixesSeenBefore}";
+        }
+
         if (job.IsOffline)
         {
             yield return "NANNY_OFFLINE=1";
+        }
+
+        if (job.StepOf is not null)
+        {
+            yield return "NANNY_STEP=1";
         }
 
         if (job.Stage is { } stage)
@@ -258,15 +283,26 @@ internal static class PatchChecks
             yield return string.Create(CultureInfo.InvariantCulture, $"NANNY_SAVE_DAYS={days}");
         }
 
+        if (job.SaveUntilBootDays is { } bootDays)
+        {
+            yield return string.Create(CultureInfo.InvariantCulture, $"NANNY_BOOT_DAYS={bootDays}");
+        }
+
+        if (job.HealthyBootAt is { } boot)
+        {
+            yield return string.Create(CultureInfo.InvariantCulture, $"NANNY_HEALTHY_BOOT={boot.ToUnixTimeSeconds()}");
+        }
+
         if (job.SaveDays is not null || job.RevertStep is not null)
         {
-            yield return $"NANNY_UPDATE={job.RevertStep?.Update ?? job.Id}";
+            yield return $"NANNY_UPDATE={job.RevertStep?.Update ?? job.StepOf ?? job.Id}";
         }
 
         if (job.RevertStep is { } step)
         {
             yield return $"NANNY_REVERT={string.Join(',', step.Packages)}";
             yield return $"NANNY_FAILED_SERVICES={string.Join(',', step.Services)}";
+            yield return "NANNY_DATA_FINDINGS=1";
         }
 
         foreach (var variable in ApplicationOrders.Variables(job, mayRunCommands))
@@ -286,6 +322,9 @@ internal static class PatchChecks
     }
 
     private static IReadOnlyList<string>? NeverRestarted(PatchJob job) => job.RestartServices?.Never ?? job.NeverRestart;
+
+    private static bool ArePins(IReadOnlyList<string>? pins) =>
+        pins is null || (pins.Count <= PackagePattern.MaxCount && pins.All(PackagePattern.IsPin));
 
     private static bool AreServices(IReadOnlyList<string>? names) =>
         names is { Count: <= ServiceRestart.MaxNever } && names.All(ServiceRestart.IsPattern);

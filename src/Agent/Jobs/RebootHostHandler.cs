@@ -50,6 +50,12 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
                 return;
             }
 
+            if (job.BootsKernel is { } older && await new NodeKernels(host, clock, stopping).PinOnceAndVerify(older) is { } unpinned)
+            {
+                entry.Fail(new(JobCode.NoFallback, $"not rebooted, because kernel {older} could not be pinned: {unpinned}"));
+                return;
+            }
+
             // Durable before anything happens: after this line systemctl is never called again.
             var kernels = new BootKernel(host, isProxmox).Look();
             started = entry.Start(host.BootId(), FirstOfAll(), kernels.Next);
@@ -101,6 +107,13 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
             return refusal;
         }
 
+        if (job.BootsKernel is { } older)
+        {
+            var kernels = new NodeKernels(host, clock, stopping);
+            var unfit = await kernels.FindObstacleToBoot(older) ?? await kernels.FindObstacleToRemoveAbove(older);
+            return unfit is null ? null : new(JobCode.NoFallback, $"not rebooted: {unfit}");
+        }
+
         var isTrial = Trial.IsOn && Trial.IsWanted(new BootKernel(host, isProxmox).Look());
         return isTrial && await Trial.FindObstacle() is { } unsupported ? RefuseWithoutFallback(unsupported) : null;
     }
@@ -120,7 +133,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
                 if (await Trial.WaitForVerdict(started.Kernel, stopping) is { } failed)
                 {
                     var running = new BootKernel(host, isProxmox).Look().Running;
-                    var detail = $"fell back to kernel {running}, which stays pinned, because {failed.Release} has failed: {failed.Reason}";
+                    var detail = $"fell back to kernel {running}, because {failed.Release} has failed: {failed.Reason}";
                     entry.Finish(JobOutcome.Failed, detail, code: JobCode.WrongKernel, evidence: new() { FailedKernel = failed.Release });
                     return;
                 }
@@ -164,11 +177,8 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
         }
 
         var failure = await steps.Once("verdict", verdict.Detail!);
-        var problem = await Boot("kernel", "pin", seen.Running ?? string.Empty, "--next-boot") ?? await Boot("refresh");
+        var problem = await new NodeKernels(host, clock, stopping).PinOnce(seen.Running ?? string.Empty);
         return SeenEnd.Of(new(JobCode.WrongKernel, failure)).And(problem ?? $"{seen.Running} is pinned for the next boot");
-
-        async Task<string?> Boot(params string[] arguments) =>
-            (await programs.RunApart(BootTool, arguments, 5 * CommandLimit, OutputLimit, stopping)).Problem;
     }
 
     private bool IsAnother(string boot, JobStart started) => boot != started.BootId || (started.Process is { } before && FirstOfAll() is { } now && now != before);

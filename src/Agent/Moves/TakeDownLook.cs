@@ -5,6 +5,7 @@ using NannyOrleans.Agent.Configuration;
 using NannyOrleans.Agent.Inventories;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
@@ -16,6 +17,8 @@ namespace NannyOrleans.Agent.Moves;
 /// </summary>
 internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads, TimeProvider clock)
 {
+    private const int MostOlderKernels = 3;
+
     private readonly Programs programs = new(host);
     private readonly RunningGuests running = new(host);
     private readonly Dictionary<Vmid, (string Of, long At, string Answer)> known = [];
@@ -50,11 +53,22 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
         var routes = await Routes(files, guests, cancellationToken);
         var busy = await new ContainerBackupServers(host, Probe, clock).Obstacles(cancellationToken);
         var ceph = asking is null ? default : await asking;
+        var unfit = await new ZfsFeatures(host).FindUnfit(ListOlderKernels(), cancellationToken);
         return new([.. routes.Select(route => route with { BackupServerProblem = busy.GetValueOrDefault(route.Vmid) })])
         {
             CephProblem = ceph.Problem,
             Ceph = ceph.Seen,
+            UnfitKernels = unfit.Count is 0 ? null : unfit,
         };
+    }
+
+    // The agent checks any other one itself, before it stops a guest.
+    private string[] ListOlderKernels()
+    {
+        var running = new HostTexts(host).Value("/proc/sys/kernel/osrelease", []) ?? string.Empty;
+        var older = new PveKernels(host).List()
+            .Where(kernel => kernel.IsComplete && DebianVersion.Order.Compare(kernel.Release, running) < 0);
+        return [.. older.Select(kernel => kernel.Release).TakeLast(MostOlderKernels)];
     }
 
     private async Task<IReadOnlyList<GuestRoute>> Routes(MoveFiles files, IReadOnlyList<GuestFile> guests, CancellationToken cancellationToken)

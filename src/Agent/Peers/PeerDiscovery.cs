@@ -23,6 +23,9 @@ internal sealed class PeerDiscovery(Host host, ContainerProbe probe, TimeProvide
     private readonly ContainerResolvers resolvers = new(host, clock);
     private readonly FileBytes file = new();
 
+    // A guest can fill its routing table with a blocklist. It then only loses its discovered gateway or file servers.
+    private readonly FileBytes textFile = new(1 << 20);
+
     /// <summary>Has the DNS servers of a container read again, because a job has worked in it.</summary>
     public void NoteWork(Vmid vmid) => resolvers.MarkDue(vmid);
 
@@ -83,8 +86,8 @@ internal sealed class PeerDiscovery(Host host, ContainerProbe probe, TimeProvide
         var sockets = new SocketTable();
         sockets.Add(Read($"{directory}/net/tcp"));
         sockets.Add(Read($"{directory}/net/tcp6"));
-        var gateways = PeerFiles.FindGateways(Encoding.UTF8.GetString(Read($"{directory}/net/route")));
-        var fileServers = PeerFiles.FindFileServers(Encoding.UTF8.GetString(Read($"{directory}/mounts")));
+        var gateways = PeerFiles.FindGateways(ReadText($"{directory}/net/route"));
+        var fileServers = PeerFiles.FindFileServers(ReadText($"{directory}/mounts"));
         if (!init.IsAlive())
         {
             return; // the files may have been those of another process
@@ -121,6 +124,9 @@ internal sealed class PeerDiscovery(Host host, ContainerProbe probe, TimeProvide
         _ = file.Read(path);
         return file.Content;
     }
+
+    /// <summary>Reads a guest's routes or mounts; empty when they can't be read, or are larger than 1 MiB.</summary>
+    internal string ReadText(string path) => textFile.Read(path) is 0 ? Encoding.UTF8.GetString(textFile.Content) : string.Empty;
 
     // The prefix lengths are not known here, so the usual /24 and /64 stand for them.
     private static bool IsSameSubnet(IPAddress own, IPAddress other)

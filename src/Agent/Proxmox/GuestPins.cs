@@ -10,9 +10,13 @@ internal sealed class GuestPins(GuestType type)
 {
     private readonly List<Pin> pins = [];
 
+    /// <summary>True for a container with LXC's own settings for its network or its namespaces.</summary>
+    public bool HasRawNetwork { get; private set; }
+
     /// <summary>Takes one line. Where a key is there twice the last one holds, but for LXC's own, which add up.</summary>
     public void Take(ReadOnlySpan<char> key, ReadOnlySpan<char> value)
     {
+        HasRawNetwork |= key.StartsWith("lxc.net") || key.StartsWith("lxc.namespace.");
         if (key is "lxc.mount.entry")
         {
             TakeMount(value);
@@ -52,6 +56,10 @@ internal sealed class GuestPins(GuestType type)
         return all.Count is 0 ? null : PlainText.Of(string.Join("; ", all));
     }
 
+    /// <summary>Names a mount or device through which the guest can change what its snapshot doesn't have; null when it has none.</summary>
+    public string? FindOutsideState() =>
+        pins.Find(pin => pin is { Storage: null, IsStateless: false }) is { } pin ? PlainText.Of($"{pin.Reason} ({pin.Key})") : null;
+
     // One that this node does not have, or of which nothing is known, is in doubt.
     private static bool IsLocal(string storage, IReadOnlyList<StorageCfg>? storages)
     {
@@ -75,7 +83,7 @@ internal sealed class GuestPins(GuestType type)
                 return volume is ['/', ..] && SubKeys.Get(value, "shared") is not "1" ? new($"{(volume.StartsWith("/dev/") ? "the device" : "a bind mount of")} {volume}") : null;
             case "dev":
                 var path = SubKeys.Get(value, "path", bare: true);
-                return IsEverywhere(path) ? null : new($"the device {path}");
+                return IsEverywhere(path) ? null : new($"the device {path}") { IsStateless = IsGraphics(path) };
             default:
                 return null;
         }
@@ -133,9 +141,17 @@ internal sealed class GuestPins(GuestType type)
         var words = value.ToString().Split((char[]?)null, 5, StringSplitOptions.RemoveEmptyEntries);
         if (words is [['/', ..] source, _, _, var options, ..] && options.Split(',') is var list && (list.Contains("bind") || list.Contains("rbind")) && !IsEverywhere(source) && pins.Count < MostPins)
         {
-            pins.Add(new($"a mount of {source}") { Key = "lxc.mount.entry" });
+            var isStateless = IsGraphics(source) || IsReadOnlyData(source, list);
+            pins.Add(new($"a mount of {source}") { Key = "lxc.mount.entry", IsStateless = isStateless });
         }
     }
+
+    private static bool IsGraphics(ReadOnlySpan<char> path) =>
+        path.StartsWith("/dev/dri") || path.StartsWith("/dev/nvidia") || path is "/dev/kfd" or "/dev/fb0";
+
+    // A device can be written to through a read-only mount.
+    private static bool IsReadOnlyData(string source, string[] options) =>
+        options.Contains("ro") && !source.StartsWith("/dev", StringComparison.Ordinal);
 
     /// <summary>What every node has alike.</summary>
     private static bool IsEverywhere(ReadOnlySpan<char> path) => path is "/dev/net" or "/dev/net/tun" or "/dev/fuse";
@@ -148,6 +164,9 @@ internal sealed class GuestPins(GuestType type)
     {
         /// <summary>Its key in the configuration.</summary>
         public string Key { get; init; } = string.Empty;
+
+        /// <summary>True when the guest can't leave data in it.</summary>
+        public bool IsStateless { get; init; }
 
         /// <summary>Only if this storage is local; null for always.</summary>
         public string? Storage { get; init; }

@@ -110,7 +110,23 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
             return;
         }
 
-        entry.Finish(JobOutcome.Succeeded, null, evidence: new() { Before = before });
+        var pending = (await ListPendingKeys()).Select(key => new HealthResult(new(CheckType.PendingChange, key), Failure: null));
+        entry.Finish(JobOutcome.Succeeded, null, evidence: new() { Before = [.. before, .. pending.ToProbes()] });
+    }
+
+    private async Task<string[]> ListPendingKeys() => guest is null ? [] : (await guest.Read()).PendingKeys;
+
+    // A VM that was migrated live still has its pending changes.
+    private async Task<string?> DescribeAppliedChanges(IReadOnlyList<ProbeResult> before)
+    {
+        string[] earlier = [.. before.ToChecks().Where(old => old.Id.Type is CheckType.PendingChange).Select(old => old.Id.Name)];
+        if (earlier.Length is 0)
+        {
+            return null;
+        }
+
+        var applied = string.Join(", ", earlier.Except(await ListPendingKeys()));
+        return applied is "" ? null : $"the reboot has applied its pending changes in Proxmox VE ({applied})";
     }
 
     private async Task CheckAfterHost(JobProgress progress)
@@ -197,11 +213,18 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
     // Nothing is rolled back or held after a reboot, so a failure counts whatever its cause is.
     private async Task Finish(IReadOnlyList<ProbeResult> before, HealthOutcome outcome, JobEnd? ownReboot)
     {
-        var evidence = new Evidence { Before = before, StillFailing = outcome.Failed.ToProbes() };
+        var hasBootedWithHost = ownReboot is null && outcome.HasBooted;
+        var evidence = new Evidence { Before = before, StillFailing = outcome.Failed.ToProbes(), HasBooted = hasBootedWithHost };
+        var applied = await DescribeAppliedChanges(before);
         if (outcome.Failed is [])
         {
             evidence = evidence with { Watched = order.Policy.LookAgainSeconds is 0 ? null : outcome.ListWatched() };
             var warning = ownReboot?.Warning ?? outcome.Warning;
+            if (applied is not null)
+            {
+                warning = warning is null ? applied : $"{applied}; {warning}";
+            }
+
             entry.Finish(JobOutcome.Succeeded, ownReboot?.Detail, ownReboot?.ExitCode, warning: warning, evidence: evidence);
             return;
         }
@@ -210,6 +233,11 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
         var detail = ownReboot is null
             ? $"Health checks have failed since the update or reboot of its host: {summary}."
             : $"Health checks have failed since its reboot: {summary}.";
+        if (applied is not null)
+        {
+            detail += $" {Wording.Capital(applied)}.";
+        }
+
         if (ProviderRule.FindBroken(await checker.Providers.Observe()) is { } broken)
         {
             detail += $" {Wording.Capital(broken)}.";

@@ -95,7 +95,7 @@ internal sealed class UnattendedReboot(
             return new(JobCode.RestartPostponed, $"It is locked ({held}).");
         }
 
-        if (file.HasPendingChanges)
+        if (file.PendingKeys.Length > 0)
         {
             return new(JobCode.RestartNeedsPerson, "It has pending changes in Proxmox VE, which a reboot applies. Reboot it yourself.");
         }

@@ -28,8 +28,10 @@ internal enum PackageState
 /// <param name="State">What has become of it.</param>
 internal sealed record SurveyedPackage(string Name, string Old, string New, string Source, PackageState State)
 {
-    /// <summary>True when it is not from a stable release and data has been written since, which it may have migrated.</summary>
-    public bool MayHaveMigrated { get; init; }
+    /// <summary>Why its old version may be unable to use the data, as a sentence; null when a revert is safe.</summary>
+    public string? Risk { get; init; }
+
+    public bool MayHaveMigrated => Risk is not null;
 
     /// <summary>The services whose program or unit file it contains, named without <c>.service</c>.</summary>
     public IReadOnlyList<string> RunBy { get; init; } = [];
@@ -47,9 +49,6 @@ internal sealed record SurveyedPackage(string Name, string Old, string New, stri
 /// <param name="Error">Why the run has failed; null when it has succeeded.</param>
 internal sealed record PackageSurvey(IReadOnlyList<SurveyedPackage>? Packages, string? Error)
 {
-    /// <summary>A directory or file of data that the update has moved or converted; null when none was found.</summary>
-    public string? Migrated { get; init; }
-
     /// <summary>Reads a document.</summary>
     /// <param name="document">The script's standard output.</param>
     /// <param name="failure">What the agent knows about a run that has failed; null for one that has succeeded.</param>
@@ -65,11 +64,10 @@ internal sealed record PackageSurvey(IReadOnlyList<SurveyedPackage>? Packages, s
                 return CreateUnread(error);
             }
 
-            var packages = changes.EnumerateArray().Select(ReadPackage).Where(package => package.ToReverted(isHeld: false).IsSound());
-            return new([.. packages.DistinctBy(package => package.Name).Take(RepairReport.MaxReverted)], Shorten(error))
-            {
-                Migrated = Shorten(LenientJson.Text(root, "migrated")),
-            };
+            var packages = changes.EnumerateArray()
+                .Select(change => ReadPackage(change, root))
+                .Where(package => package.ToReverted(isHeld: false).IsSound());
+            return new([.. packages.DistinctBy(package => package.Name).Take(RepairReport.MaxReverted)], Shorten(error));
         }
         catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException)
         {
@@ -77,22 +75,11 @@ internal sealed record PackageSurvey(IReadOnlyList<SurveyedPackage>? Packages, s
         }
     }
 
-    /// <summary>Says why no package may be reverted without a user's consent; null when nothing speaks against it.</summary>
-    public string? FindObstacle()
-    {
-        if (Error is null && Migrated is not null)
-        {
-            return $"The update seems to have migrated data ({Migrated}), which the old version may not be able to use.";
-        }
-
-        return Error;
-    }
-
     private static PackageSurvey CreateUnread(string? error) => new(null, Shorten(error) ?? "The script's answer can't be read.");
 
     private static string? Shorten(string? text) => text is null ? null : PlainText.Of(text, 400);
 
-    private static SurveyedPackage ReadPackage(JsonElement change)
+    private static SurveyedPackage ReadPackage(JsonElement change, JsonElement root)
     {
         var name = LenientJson.Text(change, "name") ?? string.Empty;
         var state = LenientJson.Text(change, "state") switch
@@ -106,10 +93,27 @@ internal sealed record PackageSurvey(IReadOnlyList<SurveyedPackage>? Packages, s
         var newVersion = LenientJson.Text(change, "new") ?? string.Empty;
         return new(name, oldVersion, newVersion, LenientJson.Text(change, "source") ?? name, state)
         {
-            MayHaveMigrated = LenientJson.Property(change, "changed_data")?.GetRawText() is not "0",
+            Risk = Shorten(ReadData(change, root).FindRisk(name, oldVersion, newVersion)),
             RunBy = ReadServices(change, "run_by"),
             MappedBy = ReadServices(change, "mapped_by"),
         };
+    }
+
+    private static PackageData ReadData(JsonElement change, JsonElement root)
+    {
+        if (LenientJson.Property(change, "data") is { ValueKind: JsonValueKind.Object } data)
+        {
+            return new(
+                LenientJson.IsSet(data, "stable"),
+                LenientJson.Text(data, "moved"),
+                LenientJson.Text(data, "written"),
+                LenientJson.Text(data, "external"),
+                LenientJson.Text(data, "unsearched"));
+        }
+
+        // The script of an older server doesn't say whose data was moved, or which file was written.
+        var written = LenientJson.Number(change, "changed_data") is 0 ? null : "a file";
+        return new(IsStableUpdate: false, LenientJson.Text(root, "migrated"), written, ExternalDatabase: null, Unsearched: null);
     }
 
     private static string[] ReadServices(JsonElement change, string member) =>

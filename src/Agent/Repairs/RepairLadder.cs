@@ -14,6 +14,9 @@ internal sealed record RepairCase(FailedServices Services)
 
     /// <summary>True when the failure was found after the update's own health checks had passed.</summary>
     public bool IsLate { get; init; }
+
+    /// <summary>True on a node, where each step of a search would restart services that its guests and its cluster depend on.</summary>
+    public bool IsAllAtOnce { get; init; }
 }
 
 /// <summary>The result of a repair.</summary>
@@ -27,6 +30,8 @@ internal sealed record RepairResult(RepairReport Report, Evidence? LastCheck);
 /// </summary>
 internal sealed class RepairLadder(RepairCase failure, IRepairTools tools)
 {
+    private const int MaxSteps = 32;
+
     private RepairReport report = RepairReport.Nothing;
     private Evidence? lastCheck;
     private IReadOnlyList<SurveyedPackage> packages = [];
@@ -56,6 +61,8 @@ internal sealed class RepairLadder(RepairCase failure, IRepairTools tools)
 
     private static string[] NameAll(IEnumerable<SurveyedPackage> some) => [.. some.Select(package => package.Name)];
 
+    private bool IsRunByFailedService(SurveyedPackage package) => package.RunBy.Any(failure.Services.Responsible.Contains);
+
     private async Task RevertUntilHealthy(RevertScope scope)
     {
         if (!await Survey("survey"))
@@ -64,16 +71,23 @@ internal sealed class RepairLadder(RepairCase failure, IRepairTools tools)
         }
 
         installedAtFirst = [.. NameAll(packages.Where(package => package.IsInstalled))];
+        var suspects = packages.Where(package => package.State is PackageState.Broken || IsRunByFailedService(package))
+            .Select(package => package.Source).ToHashSet();
         var culprits = await FindCulprits(scope);
 
-        // Packages that turned out to be innocent get their fixes back.
-        if (report.IsHealthy || scope is not RevertScope.Everything)
+        // Packages that turned out to be innocent get their fixes back, and so do all if the likeliest cause had to stay.
+        var hasSuspectStayed = packages.Any(package => forbidden.Contains(package.Name) && IsRunByFailedService(package));
+        if (report.IsHealthy || hasSuspectStayed || scope is not RevertScope.Everything)
         {
+            var unrelated = report.IsHealthy ? [] : NameAll(Reverted.Where(package => !suspects.Contains(package.Source)));
             culprits = await ReinstallAllBut(culprits);
+            var reinstalled = unrelated.Except(NameAll(Reverted)).ToArray();
+            report = report with { Reinstalled = reinstalled.Length > 0 ? reinstalled : null };
         }
         else
         {
-            culprits = NameAll(Reverted);
+            // No revert has helped. A package's script can do damage that survives one, so the service's own packages stay held.
+            culprits = NameAll(Reverted.Where(package => suspects.Contains(package.Source)));
         }
 
         var reverted = Reverted.Select(package => package.ToReverted(isHeld: culprits.Contains(package.Name)));
@@ -83,9 +97,20 @@ internal sealed class RepairLadder(RepairCase failure, IRepairTools tools)
     // Returns the packages of the step after which the machine was healthy; none when it never was.
     private async Task<string[]> FindCulprits(RevertScope scope)
     {
+        // Any revert would first finish that installation, and so run the script again that may have migrated data.
+        if (packages.Any(package => package.State is PackageState.Broken && forbidden.Contains(package.Name)))
+        {
+            return [];
+        }
+
         var isReproducible = !failure.IsLate || report.Restarted is not [];
-        var permitted = packages.Where(package => package is { IsInstalled: true, MayHaveMigrated: false });
+        var permitted = packages.Where(package => package.IsInstalled && !forbidden.Contains(package.Name));
         var steps = RevertPlan.DivideIntoSteps(permitted, failure.Services, scope, isReproducible);
+        if (failure.IsAllAtOnce && steps.Count > 1)
+        {
+            steps = [[.. steps.SelectMany(step => step)]];
+        }
+
         for (var number = 1; number <= steps.Count; number++)
         {
             if (number > 1 && !await Survey($"survey-{number}"))
@@ -95,13 +120,19 @@ internal sealed class RepairLadder(RepairCase failure, IRepairTools tools)
 
             var revertedBefore = NameAll(Reverted);
             var step = Array.FindAll(steps[number - 1], package => !revertedBefore.Concat(forbidden).Contains(package.Name));
-            if (step is [] || !await Revert($"revert-{number}", step))
+            if (step is [])
             {
                 continue;
             }
 
+            await Revert($"revert-{number}", step);
             string[] justReverted = [.. NameAll(Reverted).Except(revertedBefore)];
-            if (justReverted is not [] && await Check($"revert-{number}", isLast: number == steps.Count))
+            if (justReverted is [])
+            {
+                // One package that can't be reverted must not block the others in its step.
+                steps.AddRange(RevertPlan.Halve(step).Take(MaxSteps - steps.Count));
+            }
+            else if (await Check($"revert-{number}", isLast: number == steps.Count))
             {
                 return justReverted;
             }
@@ -148,18 +179,18 @@ internal sealed class RepairLadder(RepairCase failure, IRepairTools tools)
     {
         var survey = await tools.Survey(step);
         packages = survey.Packages ?? packages;
-        if (survey.FindObstacle() is { } obstacle)
+        if (survey.Error is { } obstacle)
         {
             report = report with { Obstacle = obstacle };
             return false;
         }
 
-        forbidden = NameAll(packages.Where(package => package is { IsInstalled: true, MayHaveMigrated: true }));
-        if (forbidden is [var first, ..])
-        {
-            report = report with { Obstacle = $"{first} is not from a stable release, and may have migrated its data." };
-        }
-
+        // The packages of one source only go back together.
+        var installed = packages.Where(package => package.IsInstalled).ToArray();
+        var risky = Array.FindAll(installed, package => package.MayHaveMigrated);
+        forbidden = NameAll(installed.Where(package => risky.Any(other => other.Source == package.Source)));
+        var likeliest = risky.MaxBy(IsRunByFailedService);
+        report = report with { Obstacle = likeliest?.Risk ?? report.Obstacle };
         return true;
     }
 

@@ -81,6 +81,18 @@ internal static class RevertPlan
         }
     }
 
+    /// <summary>Divides a step into two; returns nothing for a step with a single source.</summary>
+    public static IEnumerable<SurveyedPackage[]> Halve(IEnumerable<SurveyedPackage> step)
+    {
+        var sources = step.GroupBy(package => package.Source).ToArray();
+        if (sources.Length < 2)
+        {
+            return [];
+        }
+
+        return sources.Chunk((sources.Length + 1) / 2).Select(half => half.SelectMany(source => source).ToArray());
+    }
+
     /// <summary>Lists the services that must be started or restarted for a step to take effect.</summary>
     public static string[] ListServicesToStart(IEnumerable<SurveyedPackage> step, FailedServices services)
     {

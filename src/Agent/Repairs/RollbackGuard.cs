@@ -20,7 +20,7 @@ internal sealed class RollbackGuard(HealthChecker checker, JobSteps journal)
     /// <summary>Says what a rollback would lose; null when nothing has been written since the snapshot.</summary>
     public async Task<string?> FindLoss(DateTimeOffset since)
     {
-        var loss = await journal.Once("writes", async () => await Search(since, HealthScripts.ObserveWrites) ?? "");
+        var loss = await journal.Once("writes", async () => await Search(since, time => HealthScripts.ObserveWrites(time)) ?? "");
         return loss is "" ? null : loss;
     }
 
@@ -39,7 +39,7 @@ internal sealed class RollbackGuard(HealthChecker checker, JobSteps journal)
         // An agent whose root is another directory doesn't own the processes around it.
         if (guest is null && checker.Host.Root is not "/")
         {
-            return await Search(since, HealthScripts.ObserveWrites);
+            return await Search(since, time => HealthScripts.ObserveWrites(time));
         }
 
         var isContainer = guest is not null && (await guest.Read()).Type is GuestType.Lxc;
@@ -51,6 +51,13 @@ internal sealed class RollbackGuard(HealthChecker checker, JobSteps journal)
 
         await journal.Once(Paused, string.Empty);
         return null;
+    }
+
+    /// <summary>Pauses a guest's services for a rollback that needs no search.</summary>
+    public async Task Pause()
+    {
+        await journal.Once(Paused, string.Empty);
+        await checker.Observer.RunInside(HealthScripts.PauseServices((await guest!.Read()).Type is GuestType.Lxc), SearchSeconds);
     }
 
     /// <summary>Resumes the services after a rollback that has failed.</summary>

@@ -26,6 +26,9 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
     /// <summary>Runs just before the rollback command, and says why that must not run after all; null for a user's rollback.</summary>
     public Func<Task<string?>>? FindLastObstacle { get; set; }
 
+    /// <summary>Runs after the rollback command or its refusal, before the guest is started.</summary>
+    public Func<Task> AfterCommand { get; set; } = () => Task.CompletedTask;
+
     /// <summary>Does it, and says how it went.</summary>
     /// <param name="snapshot">The snapshot's name.</param>
     /// <param name="by">When it is too late to begin. Until then a lock is waited for.</param>
@@ -40,6 +43,7 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
         var hasForeignTag = !steps.Has("tagged") && place.Conf?.Tags.Contains(Tag) is true;
         var wasLeftHalfDone = await steps.Once("left-half-done", hasForeignTag ? "yes" : "no") is "yes";
         var outcome = await steps.Once("rollback", () => TryRollBack(snapshot, by, managedResource));
+        await AfterCommand();
         var isStillLocked = (await guest.Placement()).Conf is { Lock: "rollback" };
         if (isStillLocked || (steps.Has("half") && !outcome.RolledBack))
         {
@@ -118,7 +122,8 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
                 var problem = await steps.Command(step, wasCutOff => Command(snapshot, by, wasCutOff, resource));
                 if (problem is null)
                 {
-                    return new() { RolledBack = true };
+                    var pending = await steps.Once("pending", string.Empty);
+                    return new() { RolledBack = true, DiscardedPending = pending is "" ? null : pending };
                 }
 
                 if (await steps.Once($"{step}-met-lock", () => MetLock(problem, by)) is "no")
@@ -166,6 +171,8 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
         {
             return null;
         }
+
+        await steps.Once("pending", string.Join(", ", file.PendingKeys));
 
         // Somebody may have removed the lock of a rollback that was cut off. A missing volume still tells of it.
         var lacksVolume = isTagged && await ThinVolumes.Read(guest, snapshot) is { Repairs: [_, ..] };

@@ -26,12 +26,21 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     private readonly BackupRetention retention = new(guest.Node);
     private string name = RestorePoint.NameFor(update);
 
+    /// <summary>
+    /// True to keep the snapshot until the next weekly run by default, because owners find an application's faults days later.
+    /// </summary>
+    public bool KeepsForWeek { get; set; }
+
     /// <summary>The saving before one project of this update.</summary>
     /// <param name="ofProject">Its protection.</param>
     /// <param name="journal">The journal of its turn.</param>
     /// <param name="namesake">The job after which its snapshot is named.</param>
     public GuestSaving Of(Protection ofProject, JobSteps journal, JobId namesake) =>
-        new(guest, update, order with { Policy = ofProject }, journal, room) { name = RestorePoint.NameFor(namesake) };
+        new(guest, update, order with { Policy = ofProject }, journal, room)
+        {
+            name = RestorePoint.NameFor(namesake),
+            KeepsForWeek = KeepsForWeek,
+        };
 
     /// <summary>Lets the owner's backup job save the guest first, so that it can't save an update that then turns out bad.</summary>
     public Task WaitForBackupJob(DateTimeOffset? startBy, JobProgress progress) => owners.WaitForJob(startBy, progress);
@@ -222,7 +231,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         ThrowIfNotWanted(progress);
 
         // Also with keep_days 0 a person has a day to roll a failed update back.
-        var keepDays = Math.Max(1, policy.KeepDays ?? 3);
+        var keepDays = Math.Max(1, policy.KeepDays ?? (KeepsForWeek ? 7 : 3));
         var description = GuestSnapshots.Description(node.Clock.GetUtcNow().AddDays(keepDays), order.Owner);
         if (cost.WithMemory)
         {

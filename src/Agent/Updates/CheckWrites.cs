@@ -21,6 +21,12 @@ internal sealed class CheckWrites : IUpdateStep
             return;
         }
 
+        // No client could write to an isolated guest, so a rollback loses none of their data.
+        if (update.Isolation is { } isolation && await isolation.HasHeld())
+        {
+            return;
+        }
+
         var loss = await update.Guard.FindLoss(since);
 
         // A VM's host rolls it back after this job, so the job itself has to pause the services.

@@ -27,6 +27,10 @@ internal sealed class DownloadFirst : IUpdateStep
         {
             Fetch.EndWith(update, early.End, early.Document);
         }
+        else if (end.Outcome is JobOutcome.Succeeded)
+        {
+            update.Downloaded = document;
+        }
     }
 
     // A VM's own agent that gets its update as one job gets it after the snapshot.
@@ -45,7 +49,8 @@ internal sealed class DownloadFirst : IUpdateStep
         return hasSaved || journal.Has("boot") || update.Installation is not { Started: null, End: null };
     }
 
-    private static PatchJob DryRunOf(PatchJob job) => job with
+    /// <summary>Returns the dry run that downloads a job's updates.</summary>
+    public static PatchJob DryRunOf(PatchJob job) => job with
     {
         Mode = PatchMode.DryRun,
         Fetches = true,

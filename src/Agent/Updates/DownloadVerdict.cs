@@ -96,8 +96,8 @@ internal static class DownloadVerdict
         return IsEmptyList(root, "services_restartable") ? new(end, AsInstallation(root, keepsLists: true, WriteNoRestart)) : null;
     }
 
-    // Null when any part of the plan can't be read.
-    private static string? FingerprintOf(JsonElement root)
+    /// <summary>The fingerprint of a dry run's plan; null when any part of it can't be read.</summary>
+    public static string? FingerprintOf(JsonElement root)
     {
         if (Property(root, "packages") is not { ValueKind: JsonValueKind.Array } packages
             || Property(root, "removed") is not { ValueKind: JsonValueKind.Array } removed)

@@ -20,6 +20,12 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
     private readonly ProjectEnd[] undone = [.. ends.Where(end => end.IsUndone)];
     private readonly ProjectEnd[] kept = [.. ends.Where(end => !end.IsUndone)];
 
+    /// <summary>The same turns as steps of an update of packages or applications.</summary>
+    public JoinedSteps Steps => new(ends, unreached);
+
+    /// <summary>Names the turns that did not run; null when all did.</summary>
+    public string? Unreached => unreached.Count is 0 ? null : Names(unreached);
+
     /// <summary>Of each command its first failure, or else its last run.</summary>
     public IEnumerable<CommandRun> Commands => ends.SelectMany(end => end.End.Commands ?? []).GroupBy(run => run.When)
         .Select(runs => runs.FirstOrDefault(run => !run.Succeeded) ?? runs.Last());
@@ -55,6 +61,8 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
             RemovedBackups = first.RemovedBackups,
             Unprotected = first.Unprotected,
             Before = before,
+            DiscardedPending = undone.Select(end => end.Evidence.DiscardedPending).FirstOrDefault(keys => keys is not null),
+            Isolation = JoinIsolations(),
         };
         if (IsAllUndone)
         {
@@ -127,7 +135,7 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
 
     private static bool WasCutOff(ProjectEnd end) => end.Effect is not PatchEffect.Nothing && end.Member("packages") is null;
 
-    private static void WriteList(Utf8JsonWriter writer, string name, IEnumerable<JsonElement> entries)
+    public static void WriteList(Utf8JsonWriter writer, string name, IEnumerable<JsonElement> entries)
     {
         writer.WriteStartArray(name);
         foreach (var entry in entries.DistinctBy(entry => entry.GetRawText()))
@@ -138,7 +146,7 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
         writer.WriteEndArray();
     }
 
-    private static void WriteTexts(Utf8JsonWriter writer, string name, IEnumerable<string> texts)
+    public static void WriteTexts(Utf8JsonWriter writer, string name, IEnumerable<string> texts)
     {
         writer.WriteStartArray(name);
         foreach (var text in texts.Distinct())
@@ -149,8 +157,21 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
         writer.WriteEndArray();
     }
 
+    // The turn that the task's message is about counts, and a rollback only counts as lossless if each one was.
+    private IsolationReport? JoinIsolations()
+    {
+        var told = kept.Where(end => end.Evidence.LeavesWorse()).Concat(undone).Concat(ends.Reverse());
+        if (told.Select(end => end.Evidence.Isolation).OfType<IsolationReport>().FirstOrDefault() is not { } report)
+        {
+            return null;
+        }
+
+        var rollbacks = undone.Where(end => end.Evidence.RolledBack).ToArray();
+        return report with { IsLossless = rollbacks.Length > 0 && rollbacks.All(end => end.Evidence.Isolation is { IsLossless: true }) };
+    }
+
     private ProbeResult[] StillWrong() =>
-        [.. undone.Where(end => end.Evidence.IsStillWrong()).SelectMany(end => end.Evidence.StillFailing!)];
+        [.. undone.Where(end => end.Evidence.FailsAfterRollback()).SelectMany(end => end.Evidence.StillFailing!)];
 
     private string Effect()
     {

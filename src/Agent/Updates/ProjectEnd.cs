@@ -72,6 +72,26 @@ internal sealed record ProjectEnd(ProjectPlan Project, JobEnd End, JobReport Ins
         return Project.Versions.Where(pin => Member("packages") is null || names.Contains(ProjectPlan.ItemOf(pin)));
     }
 
+    /// <summary>Lists the packages or applications that its revert or rollback has taken back.</summary>
+    public IEnumerable<RevertedPackage> ListUndone()
+    {
+        if (!Evidence.RolledBack)
+        {
+            return Evidence.Repair?.Reverted ?? [];
+        }
+
+        // A version that could not even be downloaded is not at fault.
+        var tried = Member("tried") is { } names ? LenientJson.Texts(names) : null;
+        var undone = Project.Versions.Select(pin =>
+        {
+            var name = ProjectPlan.ItemOf(pin);
+            var installed = List("packages").Where(package => LenientJson.Text(package, "name") == name);
+            var version = installed.Select(package => LenientJson.Text(package, "to")).FirstOrDefault() ?? pin[(name.Length + 1)..];
+            return new RevertedPackage(name, version, Project.Installed.GetValueOrDefault(name, ""), IsHeld: tried?.Contains(name) ?? true);
+        });
+        return undone.Where(package => package.IsSound());
+    }
+
     public JsonElement? Member(string name) => Document is { } root ? LenientJson.Property(root, name) : null;
 
     public IEnumerable<JsonElement> List(string name) => LenientJson.Items(Member(name));

@@ -1,15 +1,26 @@
+using System.Collections.Frozen;
 using System.Text.Json;
 using NannyOrleans.Agent.Proxmox;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Updates;
 
-/// <summary>The updates of one project, as the stage <c>fetch</c> has named them.</summary>
+/// <summary>
+/// The updates of one project, as the stage <c>fetch</c> has named them, or of one of the <see cref="ApplicationSteps"/>.
+/// </summary>
 /// <param name="Name">The project.</param>
 /// <param name="Versions">Its updates, as <c>name=version</c>.</param>
 /// <param name="Share">A network share that it writes to; null for none.</param>
 internal sealed record ProjectPlan(string Name, IReadOnlyList<string> Versions, string? Share)
 {
+    /// <summary>True for the step with the distribution's packages, which are installed live.</summary>
+    public bool IsOfDistribution { get; init; }
+
+    /// <summary>The installed version of each item, for a step of packages or applications.</summary>
+    public IReadOnlyDictionary<string, string> Installed { get; init; } = FrozenDictionary<string, string>.Empty;
+
+    public IEnumerable<string> Names => Versions.Select(ItemOf);
+
     /// <summary>
     /// Reads the projects of a plan, in the order of their turns. Those with a share come last: they may stay broken, and no rollback
     /// restarts their guest then. A plan that its script does not divide is one project.

@@ -8,8 +8,9 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Agent.Updates;
 
 /// <summary>
-/// Updates the projects of a guest one after the other. Each turn is a protected update with a journal of its own, so a rollback takes back
-/// only its project. The first snapshot is the task's. A later one is removed when its turn has not left the guest worse.
+/// Updates the projects of a guest, or the <see cref="ApplicationSteps"/> of its update, one after the other. Each turn is a protected
+/// update with a journal of its own, so a rollback takes back only that turn. The first snapshot is the task's. A later one is removed when
+/// its turn has not left the guest worse.
 /// </summary>
 internal sealed class ProjectTurns(ProtectedUpdate whole, JournalEntry entry, PatchHandler patches)
 {
@@ -36,9 +37,9 @@ internal sealed class ProjectTurns(ProtectedUpdate whole, JournalEntry entry, Pa
         var ends = new List<ProjectEnd>();
         foreach (var project in whole.Projects)
         {
-            var ended = await Turn($"project-{ends.Count + 1}", project, ends.FirstOrDefault(), stopping);
+            var ended = await Turn($"project-{ends.Count + 1}", project, ends, stopping);
             ends.Add(ended);
-            if (!ended.LetsOthersGoOn)
+            if (!ended.LetsOthersGoOn || (!whole.HasStages && EndsSteps(ended)))
             {
                 break;
             }
@@ -47,12 +48,23 @@ internal sealed class ProjectTurns(ProtectedUpdate whole, JournalEntry entry, Pa
         return new(ends, [.. whole.Projects.Skip(ends.Count)]);
     }
 
-    private async Task<ProjectEnd> Turn(string step, ProjectPlan project, ProjectEnd? first, CancellationToken stopping)
+    // Unlike projects, steps share their libraries and their package manager.
+    private static bool EndsSteps(ProjectEnd ended) => ended.Evidence.LeavesWorse()
+        || (ended.Effect is PatchEffect.Broken && !ended.IsUndone) || (ended.Project.IsOfDistribution && ended.Evidence.RolledBack);
+
+    private async Task<ProjectEnd> Turn(string step, ProjectPlan project, List<ProjectEnd> earlier, CancellationToken stopping)
     {
+        var first = earlier.FirstOrDefault();
         var turn = entry.Turn(step);
         var journal = whole.Journal.Of(turn);
         var job = JobOf(turn, isFirst: first is null);
-        whole.Runs.Log.Heading($"Project {project.Name}");
+        if (!whole.HasStages)
+        {
+            job = ApplicationSteps.Narrow(job, earlier, [.. whole.Projects.Skip(earlier.Count + 1)]) with { StepOf = whole.Job.Id };
+        }
+
+        var title = project.IsOfDistribution ? "The distribution's updates" : $"Application {project.Name}";
+        whole.Runs.Log.Heading(whole.HasStages ? $"Project {project.Name}" : title);
         if (!turn.Exists)
         {
             await whole.StartAfterBoot();

@@ -2,6 +2,7 @@ using System.Globalization;
 using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.HealthChecks;
+using NannyOrleans.Agent.Isolations;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
@@ -37,8 +38,11 @@ internal sealed class ProtectedUpdate(
     /// <summary>True for an update that is probed only for the services that it restarts.</summary>
     public bool HasNoProtection => job.Protection!.OnlyRestartedServices;
 
+    /// <summary>The steps for the kernels of a Proxmox VE node; null for any other machine.</summary>
+    public KernelSteps? Kernels { get; init; }
+
     /// <summary>True for the update of a Proxmox VE host.</summary>
-    public bool IsOfHost { get; init; }
+    public bool IsOfHost => Kernels is not null;
 
     public DateTimeOffset ReceivedAt => entry.Received.ReceivedAt;
 
@@ -74,6 +78,9 @@ internal sealed class ProtectedUpdate(
     /// <summary>What the steps have found so far.</summary>
     public Evidence Evidence { get; set; } = new();
 
+    /// <summary>Who has stopped the units that are stopped after the update; null when there are none.</summary>
+    public StopFindings? Stops { get; set; }
+
     /// <summary>Runs the scripts.</summary>
     public UpdateRuns Runs => runs;
 
@@ -86,7 +93,13 @@ internal sealed class ProtectedUpdate(
     /// <summary>What was downloaded, as <c>name=version</c>; null for an update without stages.</summary>
     public IReadOnlyList<string>? Fetched { get; set; }
 
-    /// <summary>The projects of what was downloaded; empty for an update without stages.</summary>
+    /// <summary>The document of the download of packages; null when there was none.</summary>
+    public string? Downloaded { get; set; }
+
+    /// <summary>The guest's isolation; null when its protection or this kind of update has none.</summary>
+    public GuestIsolation? Isolation { get; private set; }
+
+    /// <summary>The projects of what was downloaded, or the <see cref="ApplicationSteps"/>; otherwise empty.</summary>
     public IReadOnlyList<ProjectPlan> Projects { get; set; } = [];
 
     /// <summary>How the commands have ended so far.</summary>
@@ -115,14 +128,17 @@ internal sealed class ProtectedUpdate(
     /// <summary>Runs all steps, and ends the job.</summary>
     public async Task Run(PatchHandler patches, CancellationToken stopping)
     {
+        var mayIsolate = Policy.Isolate is true && !job.IsOfRelease && !HasNoProtection && job.RestartServices is not { Alone: true };
+        await using var isolation = mayIsolate && guest is not null ? new GuestIsolation(guest, job, checker, journal) : null;
+        Isolation = isolation;
         runs.StartAfterBoot = StartAfterBoot;
         if (job.Part?.Step is UpdateStep.Install)
         {
-            await Run([new TakeOver()], stopping);
+            await Run([new TakeOver(), new RecordDatabases()], stopping);
         }
         else
         {
-            await Run([new ProbeBefore(patches), new CheckHost(), new Fetch(), new DownloadFirst()], stopping);
+            await Run([new ProbeBefore(patches), new CheckHost(), new Fetch(), new DownloadFirst(), new DivideIntoSteps()], stopping);
             var turns = new ProjectTurns(this, entry, patches);
             if (turns.AreDue())
             {
@@ -130,7 +146,8 @@ internal sealed class ProtectedUpdate(
                 return;
             }
 
-            await Run([new CheckShares(), new BetweenCommands("before", new CommandBefore())], stopping);
+            await Run([new CheckShares(), new Isolate(), new RecordDatabases()], stopping);
+            await Run([new BetweenCommands("before", new CommandBefore())], stopping);
         }
 
         if (job.Part?.Step is UpdateStep.Prepare && GoesOn)
@@ -143,7 +160,14 @@ internal sealed class ProtectedUpdate(
 
         // Work that belongs to the update goes between Install and ProbeAfter: it is then probed, and rolled back, with the update.
         // Services are restarted by the script, as the last part of Install.
-        await Run([new BetweenCommands("save", new Save()), new CheckBackup(), new BetweenCommands("install", new Install())], stopping);
+        await Run([new BetweenCommands("save", new Save()), new CheckBackup(), new ReviewIsolation()], stopping);
+        if (Kernels is not null)
+        {
+            await Kernels.NoteKernels(this);
+        }
+
+        await Run([new BetweenCommands("install", new Install())], stopping);
+        var removedKernels = Kernels is null ? [] : await Kernels.AfterInstallation(this, stopping);
         if (job.IsOfRelease)
         {
             await Run([new RestartAfterUpgrade(), new CommandAfter(), new ProbeAfterUpgrade()], stopping);
@@ -151,7 +175,9 @@ internal sealed class ProtectedUpdate(
         }
         else
         {
-            await Run([new CommandAfter(), new ProbeAfter(), new RepairStep(), new CheckWrites(), new Judge(), new Tidy()], stopping);
+            await Run([new CommandAfter(), new ProbeAfter(), new ExamineFailure()], stopping);
+            Kernels?.ReportRemoval(this, removedKernels);
+            await Run([new RepairStep(), new CheckWrites(), new CheckDatabases(), new Judge(), new Tidy()], stopping);
         }
 
         await Conclude(WithCommandAfter(Installation.End!), patches, stopping);
@@ -253,9 +279,16 @@ internal sealed class ProtectedUpdate(
     // Each turn has had its commands, probes and rollback. What is left are the task's snapshot and the cleanup.
     private async Task<JobEnd> Settle(JoinedProjects joined, CancellationToken stopping)
     {
+        Evidence = joined.EvidenceSince(Evidence.Before);
+        if (!HasStages)
+        {
+            Evidence = joined.Steps.AddRepairs(Evidence);
+            Warn(joined.Unreached is { } names ? $"these were not updated, because an earlier step failed: {names}" : null);
+        }
+
         if (Installation.End is null)
         {
-            if (joined.Document() is { } document)
+            if ((HasStages ? joined.Document() : joined.Steps.Document(Evidence.RolledBack)) is { } document)
             {
                 DurableFile.Write(Installation.Run.StandardOutput, document);
             }
@@ -263,7 +296,6 @@ internal sealed class ProtectedUpdate(
             Installation.Finish(joined.End());
         }
 
-        Evidence = joined.EvidenceSince(Evidence.Before);
         if (Evidence.Failed is null or [])
         {
             await Run([new Judge(), new Tidy()], stopping);
@@ -280,8 +312,10 @@ internal sealed class ProtectedUpdate(
 
     private async Task Conclude(JobEnd end, PatchHandler patches, CancellationToken stopping)
     {
-        // Nothing is undone on a node, so an installation that has failed there keeps its own code and message.
-        var keepsFailure = IsOfHost && end.Outcome is not JobOutcome.Succeeded;
+        Evidence = Evidence with { Isolation = Isolation?.Report ?? Evidence.Isolation };
+
+        // An installation that has failed on a node keeps its own code and message, unless it was undone.
+        var keepsFailure = IsOfHost && end.Outcome is not JobOutcome.Succeeded && !Evidence.IsReverted();
         if (!keepsFailure && Evidence.DescribeFailure() is var (code, message))
         {
             end = end with { Outcome = JobOutcome.Failed, Code = code, Detail = message };

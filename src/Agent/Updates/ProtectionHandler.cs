@@ -8,6 +8,7 @@ using NannyOrleans.Agent.Reboots;
 using NannyOrleans.Agent.Rollbacks;
 using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -124,7 +125,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 await new ProtectedUpdate(patch, entry, steps, guest, savingOfPatch, checker, runs, progress)
                 {
                     Reporter = reporter,
-                    IsOfHost = guest is null && node is not null,
+                    Kernels = guest is null && node is not null ? new(host, clock) : null,
                 }.Run(patches, stopping);
             }
             else if (job is Diagnose && order.Look is not null)
@@ -161,7 +162,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
         }
 
         progress.Running();
-        await new RevertJob(job, guest, entry, steps, checker, runs).Run();
+        await new RevertJob(job, guest, entry, steps, checker, runs) { IsOfNode = guest is null && node is not null }.Run();
     }
 
     private HealthChecker CreateChecker(PveGuest? guest, ProtectionOrder order, CancellationToken stopping) =>
@@ -221,7 +222,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
             if (guest is null || entry.Started is not null || await Begin(job, guest, entry, progress))
             {
                 progress.Running();
-                await new RunCheck(guest, checker, order, entry, steps).Run();
+                await new RunCheck(guest, checker, order, entry, steps, new(entry, progress)).Run();
             }
         }
         else if (order.Look is { IsAroundRestart: true })
@@ -313,7 +314,8 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 }
                 else if (done.RolledBack)
                 {
-                    warnings = [.. warnings, await GuestWatch.ReportBackupSince(guest, back.To, steps.EndedAt("rollback"))];
+                    var ofBackup = await GuestWatch.ReportBackupSince(guest, back.To, steps.EndedAt("rollback"));
+                    warnings = [.. warnings, done.DescribeDiscardedPending(), ofBackup];
                 }
 
                 var warning = string.Join("; ", warnings.OfType<string>());

@@ -15,7 +15,7 @@ internal sealed class RepairStep : IUpdateStep
 
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
-        if (!IsWanted(update))
+        if (!IsWanted(update) || update.Stops?.Doubt is not null)
         {
             return;
         }
@@ -23,12 +23,25 @@ internal sealed class RepairStep : IUpdateStep
         var evidence = update.Evidence;
         if (evidence.InDoubt && await update.Journal.Once("repair-provider", () => FindBrokenProvider(update)) is not "")
         {
-            update.Evidence = evidence with { Repair = RepairReport.Nothing with { IsPostponed = true } };
+            update.Evidence = evidence with { Repair = evidence.Repair ?? RepairReport.Nothing with { IsPostponed = true } };
             return;
         }
 
-        var tools = new RepairTools(update.Job, update.Job.Id, evidence.Before!, update.Journal, update.Checker, update.Runs);
-        var result = await new RepairLadder(DescribeCase(update, await tools.FindServices(evidence.Failed!)), tools).Run();
+        // The providers are healthy now, so they only forbid the rollback. A bad answer may still come from one of them.
+        var hadProviderDoubt = evidence.Repair is not null;
+        if (hadProviderDoubt)
+        {
+            evidence = evidence with { Repair = null, InDoubt = evidence.Failed.ToChecks().All(failed => failed.IsBadAnswer) };
+            update.Evidence = evidence;
+        }
+
+        var job = update.Job;
+        var tools = new RepairTools(job, job.StepOf ?? job.Id, evidence.Before!, update.Journal, update.Checker, update.Runs)
+        {
+            Packages = job.StepOf is null ? null : ListPackagesOfStep(update),
+        };
+        var services = await tools.FindServices(evidence.Failed!);
+        var result = await new RepairLadder(DescribeCase(update, services, hadProviderDoubt), tools).Run();
         var revertsUpdate = !result.Report.IsHealthy && update.Job.SaveDays is not null;
         if (revertsUpdate && update.HasStages && !evidence.InDoubt)
         {
@@ -45,7 +58,13 @@ internal sealed class RepairStep : IUpdateStep
 
     private static bool IsWanted(ProtectedUpdate update)
     {
-        if (update.Evidence is not { Failed: [_, ..] failed, Before: not null } evidence || update.HasNoProtection || update.IsOfHost)
+        if (update.Evidence is not { Failed: [_, ..] failed, Before: not null } evidence || update.HasNoProtection)
+        {
+            return false;
+        }
+
+        // On a node, only Debian's own fixes are safe to revert without a user.
+        if (update.IsOfHost && update.Job is not PatchHost { DebianSecurity: true })
         {
             return false;
         }
@@ -53,20 +72,26 @@ internal sealed class RepairStep : IUpdateStep
         // An agent of an earlier release may have begun the rollback already.
         var isTooLate = update.Journal.Has("ha") && !update.Journal.Has("repair-services");
         var isAllowed = update.Policy.Revert is true || update.Job.RestartServices is not null;
-        var hasOtherCause = evidence.InDoubt && evidence.NoRollback is not HealthOutcome.Unexplained;
+        var hasOtherCause = evidence.InDoubt && evidence.Repair is null
+            && evidence.GetNoRollbackReason() is not NoRollbackReason.Unexplained;
         var hasInstalled = update.Effect is not (PatchEffect.Nothing or PatchEffect.Restarted);
         return isAllowed && hasInstalled && !isTooLate && !hasOtherCause && failed.FindSilence() is null;
     }
 
-    private static async Task<string> FindBrokenProvider(ProtectedUpdate update) =>
-        await update.Checker.Providers.FindDoubt(update.Evidence.Failed.ToChecks()) ?? string.Empty;
+    private static HashSet<string> ListPackagesOfStep(ProtectedUpdate update) =>
+        [.. update.Projects.SelectMany(step => step.Names), .. StageResult.ListChangedPackages(update.Report.StandardOutput)];
 
-    private static RepairCase DescribeCase(ProtectedUpdate update, FailedServices services)
+    private static async Task<string> FindBrokenProvider(ProtectedUpdate update) =>
+        await update.Checker.Providers.FindReasonToWait(update.Evidence.Failed.ToChecks()) ?? string.Empty;
+
+    private static RepairCase DescribeCase(ProtectedUpdate update, FailedServices services, bool hadProviderDoubt)
     {
-        // A restart can't finish an installation, and the script has just tried to start those services.
-        var isBeyondRestart = update.Effect is PatchEffect.Broken
-            || update.Evidence.Failed.ToChecks().Any(result => result.Id.Type is CheckType.Packages or CheckType.ServiceStart);
-        var failure = new RepairCase(services) { MayRestart = !isBeyondRestart };
+        // A restart can't finish an installation, and the script has just tried to start those services, unless a provider was away then.
+        var unstartable = update.Evidence.Failed.ToChecks().Where(result => result.Id.Type is CheckType.ServiceStart);
+        var isBeyondRestart = update.Effect is PatchEffect.Broken || update.Evidence.Failed.HasFailure(CheckType.Packages)
+            || unstartable.Any(start => !hadProviderDoubt || !services.Restartable.Contains(start.Id.Name));
+        services = services with { Restartable = [.. (update.Stops?.ToStart ?? []).Union(services.Restartable)] };
+        var failure = new RepairCase(services) { MayRestart = !isBeyondRestart && !update.IsOfHost, IsAllAtOnce = update.IsOfHost };
         if (update.Job is { SaveDays: null } or { Source: not null })
         {
             return failure;
@@ -79,7 +104,14 @@ internal sealed class RepairStep : IUpdateStep
             return failure;
         }
 
-        return failure with { Scope = update.Evidence.InDoubt ? RevertScope.Programs : RevertScope.Everything };
+        if (update.Evidence.InDoubt)
+        {
+            return failure with { Scope = RevertScope.Programs };
+        }
+
+        // Nothing is down after a failed reload, and its cause may be a configuration error from before the update.
+        var isOnlyReload = !update.IsOfHost && update.Evidence.Failed.AreOnlyReloads();
+        return failure with { Scope = isOnlyReload ? RevertScope.Libraries : RevertScope.Everything };
     }
 
     private static async Task<RepairResult> RevertImages(ProtectedUpdate update, RepairTools tools, RepairResult restart)

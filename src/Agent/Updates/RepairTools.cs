@@ -23,7 +23,6 @@ internal sealed class RepairTools(
     : IRepairTools
 {
     private const int TriesBetweenSteps = 5;
-    private const int RestartSeconds = 600;
 
     // A machine that stays broken keeps its saved versions until somebody has had the time to look at it.
     private const int DaysWhileBroken = 30;
@@ -33,6 +32,9 @@ internal sealed class RepairTools(
 
     /// <summary>The checks that count; null for all.</summary>
     public IReadOnlySet<CheckId>? Only { get; init; }
+
+    /// <summary>The packages of one step, whose record also has those of the earlier steps; null for all.</summary>
+    public IReadOnlySet<string>? Packages { get; init; }
 
     /// <summary>Reads what a run of the script has printed and how it has failed.</summary>
     public static (string Document, string? Failure) ReadRun(JournalEntry run)
@@ -57,7 +59,7 @@ internal sealed class RepairTools(
     public async Task<PackageSurvey> Survey(string step)
     {
         var (document, failure) = await RunStage(step, CreateRun("survey", [], []), "Checking what can be reverted");
-        return PackageSurvey.Read(document, failure);
+        return ReadSurvey(document, failure);
     }
 
     /// <summary>Keeps the saved versions for longer, because the machine is still broken.</summary>
@@ -71,7 +73,7 @@ internal sealed class RepairTools(
         var run = CreateRun("revert", [.. packages.Select(package => package.Name)], services) with { Exclusions = forbidden };
         var (document, failure) = await RunStage(step, run, title);
         unstartable = ServiceFailures.Read(document);
-        return PackageSurvey.Read(document, failure);
+        return ReadSurvey(document, failure);
     }
 
     /// <summary>Goes back to the previous images, and returns the script's document.</summary>
@@ -117,26 +119,18 @@ internal sealed class RepairTools(
         return new Evidence { Failed = [.. starts, .. probed.Failed], Watched = watched };
     });
 
+    private PackageSurvey ReadSurvey(string document, string? failure)
+    {
+        var survey = PackageSurvey.Read(document, failure);
+        return Packages is null
+            ? survey
+            : survey with { Packages = survey.Packages?.Where(package => Packages.Contains(package.Name)).ToArray() };
+    }
+
     private async Task<string[]> Restart(string step, IReadOnlyList<string> services)
     {
-        // It is noted before it begins, so that a restarted agent doesn't restart anything a second time.
-        var wasCutOff = journal.Has($"{step}-begun");
-        await journal.Once($"{step}-begun", string.Empty);
-        var output = await journal.Once(step, async () =>
-        {
-            try
-            {
-                var order = job.RestartServices ?? new(job.NeverRestart ?? []);
-                var script = wasCutOff
-                    ? HealthScripts.ListRepairableServices(order, services)
-                    : HealthScripts.RepairServices(order, services);
-                return await checker.Observer.RunInside(script, RestartSeconds);
-            }
-            catch (StepException)
-            {
-                return string.Empty; // the health checks report a machine that doesn't answer
-            }
-        });
+        var order = job.RestartServices ?? new(job.NeverRestart ?? []);
+        var output = await new ServiceRepair(checker.Observer, journal).Restart(step, order, services);
         return [.. services.Intersect(output.Split('\n').Select(line => line.Replace("restarted\t", "", StringComparison.Ordinal)))];
     }
 

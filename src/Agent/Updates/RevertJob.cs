@@ -14,8 +14,13 @@ namespace NannyOrleans.Agent.Updates;
 /// <summary>Reverts packages of an update that has already ended: those that a user names, or those that a late failure needs.</summary>
 internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entry, JobSteps journal, HealthChecker checker, UpdateRuns runs)
 {
+    private const int TriesAfterFirstRepair = 5;
+
     private readonly RevertOrder order = job.Revert!;
     private readonly ProtectionOrder protection = job.Protection!;
+
+    /// <summary>True on a Proxmox VE node.</summary>
+    public bool IsOfNode { get; init; }
 
     public async Task Run()
     {
@@ -47,22 +52,41 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
         var only = now.Before.ToChecks().Where(result => result.Passed).Concat(failing.ToChecks()).Select(result => result.Id).ToHashSet();
         var tools = new RepairTools(job, order.Update, protection.Before ?? [], journal, checker, runs) { Only = only };
         var services = await tools.FindServices(failing);
+        runs.Log.AddLines(await new ServiceRepair(checker.Observer, journal).ReadLogs(failing.ToChecks(), protection.Before.ToChecks()));
         var report = RepairReport.Nothing;
+        var hasOtherCause = services.Stopped.Count > 0 || (now.InDoubt && now.GetNoRollbackReason() is not NoRollbackReason.Unexplained);
         if (services.Stopped is [var stopped, ..])
         {
-            report = report with { Obstacle = $"{stopped} was stopped on purpose, so somebody may be working on it." };
+            // Another service may only be failing because of that one, so its repair waits.
+            var obstacle = $"{stopped} was stopped on purpose, so somebody may be working on it.";
+            var hasOtherFailure = StoppedUnits.HasOtherFailure(failing.ToChecks(), protection.Before.ToChecks(), services.Stopped);
+            report = report with { Obstacle = obstacle, IsPostponed = hasOtherFailure };
         }
-        else if (now.InDoubt && now.NoRollback is not HealthOutcome.Unexplained)
+        else if (hasOtherCause)
         {
             report = report with { Obstacle = $"{Wording.Capital(now.NoRollback!)}." };
         }
         else
         {
-            (report, var lastCheck) = await new RepairLadder(DescribeCase(services, now.InDoubt), tools).Run();
+            var failure = DescribeCase(services, now.InDoubt);
+            if (order.IsContinued && await IsUnrelated(failure, tools))
+            {
+                var message = $"{DescribeOutage(failing)} The failed services use no package of this update.";
+                return new(JobCode.RevertFailed, message, new() { Repair = report, StillFailing = failing });
+            }
+
+            (report, var lastCheck) = await new RepairLadder(failure, tools).Run();
             failing = [.. failing.UnionBy(lastCheck?.Failed ?? [], probe => probe.Name)];
         }
 
-        return report.IsHealthy ? DescribeSuccess(failing, report) : await DescribeFailure(failing, report, tools);
+        return report.IsHealthy ? DescribeSuccess(failing, report) : await DescribeFailure(failing, report, tools, hasOtherCause);
+    }
+
+    private static async Task<bool> IsUnrelated(RepairCase failure, RepairTools tools)
+    {
+        var installed = (await tools.Survey("survey-suspects")).Packages?.Where(package => package.IsInstalled);
+        return installed is not null && failure.Scope is { } scope
+            && RevertPlan.DivideIntoSteps(installed, failure.Services, scope, isReproducible: true).Count is 0;
     }
 
     private static Ending DescribeSuccess(IReadOnlyList<ProbeResult> failing, RepairReport report)
@@ -77,17 +101,22 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
         return new(JobCode.Reverted, evidence.DescribeFailure()!.Value.Message, evidence);
     }
 
-    private async Task<Ending> DescribeFailure(IReadOnlyList<ProbeResult> failing, RepairReport report, RepairTools tools)
+    private async Task<Ending> DescribeFailure(IReadOnlyList<ProbeResult> failing, RepairReport report, RepairTools tools, bool isInDoubt)
     {
-        await tools.KeepSavedVersions();
+        if (!order.OnlyRestarts)
+        {
+            await tools.KeepSavedVersions();
+        }
+
         List<string> sentences = [DescribeOutage(failing), .. report.DescribeAttempts()];
-        if (protection.SnapshotAt is { } since)
+        if (protection.SnapshotAt is { } since && !report.IsPostponed)
         {
             var loss = await new RollbackGuard(checker, journal).FindLoss(since) ?? "a rollback would lose no data that was found";
             sentences.Add($"{Wording.Capital(loss)}.");
         }
 
-        return new(JobCode.RevertFailed, string.Join(' ', sentences), new() { Repair = report, StillFailing = failing });
+        var evidence = new Evidence { Repair = report, StillFailing = failing, InDoubt = isInDoubt };
+        return new(JobCode.RevertFailed, string.Join(' ', sentences), evidence);
     }
 
     private RepairCase DescribeCase(FailedServices services, bool isUnexplained)
@@ -100,13 +129,24 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
             scope = order.IsRepeat || protection.Providers is null ? RevertScope.Libraries : RevertScope.Programs;
         }
 
-        return new(services) { MayRestart = !order.IsRepeat, IsLate = true, Scope = scope };
+        return new(services)
+        {
+            MayRestart = !order.IsRepeat && !IsOfNode,
+            IsLate = true,
+            IsAllAtOnce = IsOfNode,
+            Scope = order.OnlyRestarts ? null : scope,
+        };
     }
 
     // Before has the results of all checks as they are now, and NoRollback the reason for a doubt.
     private Task<Evidence> CheckNow() => journal.Once("before", async () =>
     {
-        var outcome = protection.Look is null ? new([], Doubt: null) : await checker.CheckLater();
+        var outcome = protection.Look is null ? new([], Doubt: null) : await checker.CheckLater(weighsProviders: false);
+        if (order.IsAutomatic && outcome.MayBeStarting)
+        {
+            outcome = await WaitForStart(outcome);
+        }
+
         var evidence = new Evidence
         {
             Before = await checker.CheckBefore(),
@@ -122,6 +162,27 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
         return evidence with { NoRollback = reason, Repair = RepairReport.Nothing with { IsPostponed = true } };
     });
 
+    // A single observation can't tell a slow start from an idle process that will never open its port.
+    private async Task<HealthOutcome> WaitForStart(HealthOutcome starting)
+    {
+        // A watch doesn't observe these, so it would drop them along with their reason not to repair.
+        if (starting.Failed.Any(result => result.Id.Type is CheckType.DatabaseFile or CheckType.Application or CheckType.ReleaseUpgrade))
+        {
+            return starting;
+        }
+
+        var before = protection.Before.ToChecks();
+        int? tries = order.IsContinued ? Math.Min(protection.Policy.Tries ?? TriesAfterFirstRepair, TriesAfterFirstRepair) : null;
+        var only = starting.Failed.Select(result => result.Id).Append(CheckId.Machine).ToHashSet();
+        var outcome = await checker.Watch(before, new(before, protection.Policy, tries) { Only = only });
+        if (outcome.Failed.Count > 0 && outcome.Doubt is null && !outcome.Failed.All(result => result.IsBadAnswer))
+        {
+            return outcome;
+        }
+
+        return await checker.CheckLater(weighsProviders: false);
+    }
+
     private async Task<string?> FindReasonToWait(HealthOutcome outcome)
     {
         if (guest is not null && await GuestInterference.Find(guest) is { } cause)
@@ -134,7 +195,7 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
             return "the machine doesn't answer";
         }
 
-        return await checker.Providers.FindDoubt(outcome.Failed);
+        return await checker.Providers.FindReasonToWait(outcome.Failed);
     }
 
     private async Task<Ending> RevertByHand()
@@ -142,32 +203,30 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
         var now = await CheckNow();
         var tools = new RepairTools(job, order.Update, now.Before ?? [], journal, checker, runs);
         var survey = await tools.Survey("survey");
-        if ((order.Force ? survey.Error : survey.FindObstacle()) is { } obstacle)
+        if (survey.Error is { } obstacle)
         {
-            return Refuse(survey.Error is null ? $"{obstacle} Use --force to revert anyway." : obstacle);
+            return Refuse(obstacle);
         }
 
         var installed = survey.Packages!.Where(package => package.IsInstalled).ToArray();
-        var chosen = Array.FindAll(installed, package => order.Packages?.Contains(package.Name) is not false);
-        if (chosen is [])
+        var choice = ManualRevert.Choose(installed, order, IsOfNode);
+        if (choice.Refusal is { } refusal)
         {
-            return Refuse("None of these packages still has the version that the update installed.");
+            return Refuse(refusal);
         }
 
-        string[] forbidden = [.. installed.Where(package => package.MayHaveMigrated && !order.Force).Select(package => package.Name)];
-        if (Array.Find(chosen, package => forbidden.Contains(package.Name)) is { } risky)
-        {
-            return Refuse($"{risky.Name} is more than a stable fix, and may have migrated its data. Use --force to revert anyway.");
-        }
-
+        var chosen = choice.Chosen;
+        runs.Log.AddLines([.. choice.LeftOut.Select(name => $"{name} stays, because it shares its source with a risky package.")]);
         string[] services = [];
         if (now.StillFailing is [_, ..] failing)
         {
             var lateTools = new RepairTools(job, order.Update, protection.Before ?? [], journal, checker, runs);
-            services = RevertPlan.ListServicesToStart(chosen, await lateTools.FindServices(failing));
+            var failed = await lateTools.FindServices(failing);
+            var unrelated = failed.Stopped.Except(chosen.SelectMany(package => package.RunBy));
+            services = [.. RevertPlan.ListServicesToStart(chosen, failed).Except(unrelated)];
         }
 
-        var result = await tools.Revert("revert", chosen, services, forbidden);
+        var result = await tools.Revert("revert", chosen, services, choice.Forbidden);
         var names = installed.Select(package => package.Name).ToHashSet();
         var reverted = (result.Packages ?? []).Where(package => package.State is PackageState.Reverted && names.Contains(package.Name));
         var evidence = new Evidence { Repair = new([], [.. reverted.Select(package => package.ToReverted(isHeld: true))]) };

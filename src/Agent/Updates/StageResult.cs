@@ -26,6 +26,15 @@ internal static class StageResult
         return pins.TrueForAll(PackagePattern.IsPin) ? pins : null;
     });
 
+    /// <summary>Names the packages that an installation has changed or failed on, without their architectures.</summary>
+    public static string[] ListChangedPackages(string document) => Read(document, root =>
+    {
+        string[] lists = ["packages", "removed", "failed"];
+        var items = lists.SelectMany(list => LenientJson.Items(LenientJson.Property(root, list)));
+        var names = items.Select(item => item.ValueKind is JsonValueKind.String ? item.GetString() : LenientJson.Text(item, "name"));
+        return names.OfType<string>().Select(name => name.Split(':')[0]).ToArray();
+    }) ?? [];
+
     /// <summary>The script's own words for its failure; null when it has none.</summary>
     public static string? Error(string document) =>
         Read(document, root => LenientJson.Property(root, "error") is { } error ? LenientJson.Text(error, "message") : null);

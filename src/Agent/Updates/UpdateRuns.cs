@@ -211,6 +211,8 @@ internal sealed class UpdateRuns(
             TimeoutSeconds = Math.Min(CommandScript.SecondsOf(command) + CommandScript.MoreSeconds, 86400),
             Exclusions = [],
             Versions = null,
+            HeldVersions = null,
+            BlockedVersions = null,
             Plan = null,
             Gentle = false,
             RestartServices = null,
@@ -220,6 +222,8 @@ internal sealed class UpdateRuns(
             Manifests = null,
             KnownPackages = null,
             SaveDays = null,
+            SaveUntilBootDays = null,
+            HealthyBootAt = null,
             Source = null,
         };
         return await Attempt(name, alone, script, result is null ? progress.Cancelled : CancellationToken.None);

@@ -1,5 +1,6 @@
 using NannyOrleans.Agent.Backups;
 using NannyOrleans.Agent.Guests;
+using NannyOrleans.Agent.Isolations;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Rollbacks;
 using NannyOrleans.Health.Checks;
@@ -126,6 +127,11 @@ internal sealed class Install : IUpdateStep
         {
             job = job with { Stage = "install", Versions = update.Fetched };
         }
+        else if (job.Source is null && update.Projects.Count > 0)
+        {
+            // A step installs only what was downloaded, so the guest doesn't wait for a mirror while it is isolated.
+            job = job with { IsOffline = true, StepOf = job.StepOf ?? job.Id };
+        }
 
         var hasOtherRuns = update.HasStages || job is not { CommandBefore: null, CommandAfter: null } || !update.Runs.Log.IsEmpty;
 
@@ -173,7 +179,8 @@ internal sealed class ProbeAfter : IUpdateStep
             return evidence;
         }
 
-        var repair = update.Job is { SaveDays: not null, Source: null } ? RepairReport.Nothing with { IsPostponed = true } : null;
+        // The report tells RepairStep that only a provider speaks for the update. Only packages can also be repaired by a later task.
+        var repair = RepairReport.Nothing with { IsPostponed = update.Job is { SaveDays: not null, Source: null } };
         return evidence with { NoRollback = doubt, InDoubt = true, Repair = repair };
     }
 
@@ -218,9 +225,21 @@ internal sealed class Judge : IUpdateStep
     {
         var effect = update.Effect;
         var sequel = UpdateVerdict.Decide(update.Evidence, effect, update.Outcome, update.Job.Protection!.KeepsEarlier);
+        var isolation = update.Isolation is { HasBegun: true } ? update.Isolation : null;
+        if (isolation is not null && update.Evidence.Failed is [_, ..])
+        {
+            await isolation.NoteBlocked();
+        }
+
+        if (isolation is not null && sequel is not PostUpdateAction.RollBack)
+        {
+            await isolation.End();
+            update.Runs.Log.Heading("Clients can reach the guest again");
+        }
+
         if (sequel is PostUpdateAction.RollBack)
         {
-            update.Evidence = update.Evidence.After(await RollBack(update));
+            update.Evidence = update.Evidence.After(await RollBack(update, isolation));
             await update.Warn(() => update.Checker.NeverRestartAgain(update.Evidence.ListServicesDownAfterRollback()));
         }
 
@@ -280,7 +299,7 @@ internal sealed class Judge : IUpdateStep
         }
     }
 
-    private static async Task<Evidence> RollBack(ProtectedUpdate update)
+    private static async Task<Evidence> RollBack(ProtectedUpdate update, GuestIsolation? isolation)
     {
         // Only an exit code has a time of its own: another end is as late as the agent that noticed it.
         var end = update.Installation.End!;
@@ -296,7 +315,12 @@ internal sealed class Judge : IUpdateStep
         update.Progress.Running();
         update.Show(UpgradeTitles.Rollback);
         var rollback = new GuestRollback(update.Guest!, update.Journal);
-        if (update.Journal.Has("writes"))
+        if (isolation is not null)
+        {
+            rollback.FindLastObstacle = () => FindLossUnlessIsolated(update, isolation);
+            rollback.AfterCommand = () => isolation.End();
+        }
+        else if (update.Journal.Has("writes"))
         {
             rollback.FindLastObstacle = () => update.Guard.PauseUnlessWritten(snapshot.At);
         }
@@ -319,7 +343,22 @@ internal sealed class Judge : IUpdateStep
             await update.Guard.ResumeIfPaused();
         }
 
+        if (isolation is not null)
+        {
+            await isolation.NoteRollback(back.RolledBack);
+        }
+
         return back;
+    }
+
+    private static async Task<string?> FindLossUnlessIsolated(ProtectedUpdate update, GuestIsolation isolation)
+    {
+        if (await isolation.ConfirmBeforeRollback(update.Guard.Pause) || update.Policy.Rollback is RollbackRule.WithData)
+        {
+            return null;
+        }
+
+        return await update.Guard.PauseUnlessWritten(update.Evidence.Snapshot!.At);
     }
 
     // A release upgrade may have run for an hour when its host crashes. It writes its log all the time.

@@ -111,7 +111,8 @@ internal static class UpdateVerdict
         }
 
         var doubt = probed.Doubt ?? OtherCause(failed, stoppedBy);
-        return saved with { Failed = failed, NoRollback = doubt ?? saved.NoRollback, InDoubt = doubt is not null };
+        var noRollback = doubt ?? saved.NoRollback ?? FindRebootRisk(failed);
+        return saved with { Failed = failed, NoRollback = noRollback, InDoubt = doubt is not null };
     }
 
     /// <summary>Adds that a release upgrade ended in the middle. Its guest is worse, whatever its probes would say.</summary>
@@ -143,6 +144,24 @@ internal static class UpdateVerdict
 
         const string Reason = "nothing was installed, so check the commands before and after the update";
         return saved with { Failed = probed.Failed.ToProbes(), NoRollback = Reason, InDoubt = true };
+    }
+
+    /// <summary>Adds the databases that the update has erased. A repair that has brought their service back is no success then.</summary>
+    public static Evidence WithLostDatabases(Evidence evidence, ProbeResult[] lost)
+    {
+        if (lost.Length is 0)
+        {
+            return evidence;
+        }
+
+        var stillFailing = evidence.LeavesWorse() ? evidence.Failed! : [];
+        return evidence with
+        {
+            Failed = [.. lost, .. stillFailing],
+            NoRollback = LostDatabases.OwnerDecides,
+            Watched = null,
+            Repair = evidence.Repair is null ? null : evidence.Repair with { IsHealthy = false, IsPostponed = false },
+        };
     }
 
     /// <summary>True when what an update has replaced may be removed: all of it has succeeded, and the probes have passed.</summary>
@@ -236,6 +255,10 @@ internal static class UpdateVerdict
 
         return evidence.Watched is not null || keepsEarlier ? PostUpdateAction.Watch : PostUpdateAction.Prune;
     }
+
+    // Nothing is down yet, and the cause may be a configuration error that the snapshot has too.
+    private static string? FindRebootRisk(ProbeResult[] failed) =>
+        failed.AreOnlyReloads() ? "a service that can't reload might not start again after a reboot" : null;
 
     // Why a guest may be silent without the update's fault.
     private static string? OtherCause(ProbeResult[] failed, string? stoppedBy)

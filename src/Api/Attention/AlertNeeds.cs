@@ -7,7 +7,7 @@ using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Api.Attention;
 
-/// <summary>Makes a row of an alert. Its text is one line for a message, such as <c>home: pve1 does not report</c>.</summary>
+/// <summary>Makes a row of an alert.</summary>
 internal static class AlertNeeds
 {
     /// <summary>The most machines to read with <see cref="BuildMachineFilter"/>, allowing for equal names in several clusters.</summary>
@@ -15,11 +15,11 @@ internal static class AlertNeeds
 
     private const int MostNamed = 25;
     private const string SchedulePages = "/schedules/";
-    private const string BeforeNames = " on ";
 
-    /// <summary>The row. A text of another form than expected is shown whole.</summary>
+    /// <summary>Creates the row.</summary>
     public static Need Of(Alert alert, NeedFacts facts)
     {
+        alert = StoredAlerts.AddFields(alert);
         var row = new Need(RankOf(alert), "This server", AsSentence(alert.Text), HelpOf(alert))
         {
             Alert = alert,
@@ -29,23 +29,22 @@ internal static class AlertNeeds
         if (alert.Page.StartsWith(SchedulePages, StringComparison.Ordinal))
         {
             var schedule = Uri.UnescapeDataString(alert.Page[SchedulePages.Length..]);
-            return row with { Who = schedule, WhoPage = alert.Page, Cause = AsSentence(After($"Schedule {schedule} ", alert.Text)) };
+            return row with { Who = schedule, WhoPage = alert.Page, Cause = AsSentence(alert.Cause!) };
         }
 
-        var (cluster, text) = Split(alert);
         if (IsOfRelease(alert))
         {
-            row = row with { Help = UpgradeLinks.ForSeveral(text) ?? row.Help };
+            row = row with { Help = UpgradeLinks.ForSeveral(alert.Cause!) ?? row.Help };
         }
 
         if (facts.Machines.Where(machine => IsAbout(alert, machine)).ToArray() is [var only])
         {
-            return OfMachine(row, text, only, facts);
+            return OfMachine(row, only, facts);
         }
 
-        if (cluster is not null)
+        if (alert.ClusterName is { } cluster)
         {
-            var cause = AsSentence(text, beginsWithName: alert.Machine is not null);
+            var cause = AsSentence(After($"{cluster}: ", alert.Text), beginsWithName: alert.Machine is not null);
             return row with { Who = cluster, WhoPage = $"/clusters/{alert.Cluster}", Cause = cause };
         }
 
@@ -78,17 +77,12 @@ internal static class AlertNeeds
         }
     }
 
-    /// <summary>The machines that an alert about several names at its end; empty for another alert.</summary>
-    public static string[] NamesIn(Alert alert)
-    {
-        var start = alert.Text.LastIndexOf(BeforeNames, StringComparison.Ordinal);
-        var isAboutSeveral = alert.Count is not null || alert.Kind is "unchecked";
-        return isAboutSeveral && start >= 0 ? alert.Text[(start + BeforeNames.Length)..].Split(", ") : [];
-    }
+    /// <summary>The machines that an alert lists; empty for another alert.</summary>
+    public static IReadOnlyList<string> NamesIn(Alert alert) => StoredAlerts.AddFields(alert).MachineNames ?? [];
 
     /// <summary>True when a machine is in the alert's cluster, or both are in none.</summary>
     public static bool IsIn(Alert alert, AgentRow machine) =>
-        Split(alert).Cluster == (machine is MachineRow ? null : machine.ProxmoxCluster);
+        StoredAlerts.AddFields(alert).ClusterName == (machine is MachineRow ? null : machine.ProxmoxCluster);
 
     /// <summary>Makes a sentence of a part of one. A name keeps its spelling.</summary>
     public static string AsSentence(string text, bool beginsWithName = false)
@@ -114,15 +108,15 @@ internal static class AlertNeeds
         return NamesIn(alert) is [var name] && name == AgentRow.NameOf(machine) && IsIn(alert, machine);
     }
 
-    private static Need OfMachine(Need row, string text, AgentRow machine, NeedFacts facts)
+    private static Need OfMachine(Need row, AgentRow machine, NeedFacts facts)
     {
         var alert = row.Alert!;
+        var cause = alert.Cause!;
         var name = AgentRow.NameOf(machine);
         var page = PageLinks.ToMachine(machine);
         row = row with { Who = name, WhoPage = page };
         if (alert.Machine is null)
         {
-            var cause = text[..Math.Max(0, text.LastIndexOf(BeforeNames, StringComparison.Ordinal))];
             var help = alert.Kind is AlertKind.Exploited ? row.Help : new("See the machine", page);
             if (IsOfRelease(alert))
             {
@@ -133,7 +127,7 @@ internal static class AlertNeeds
             return row with { Cause = AsSentence(cause), Help = help };
         }
 
-        var rest = After($"{name} ", After($"{name}: ", text));
+        var rest = After($"{name} ", After($"{name}: ", cause));
         if (alert is { Code: JobCode.RolledBack or JobCode.Reverted, EndedAt: null })
         {
             var message = After($"{FailureAdvice.Of(alert.Code).Cause}: ", rest);
@@ -141,17 +135,6 @@ internal static class AlertNeeds
         }
 
         return row with { Cause = AsSentence(rest) };
-    }
-
-    private static (string? Cluster, string Text) Split(Alert alert)
-    {
-        var end = alert.Text.IndexOf(": ", StringComparison.Ordinal);
-        if (alert.Cluster is not { IsMachine: false } || end < 0)
-        {
-            return (null, alert.Text);
-        }
-
-        return (alert.Text[..end], alert.Text[(end + 2)..]);
     }
 
     private static string After(string start, string text) =>
@@ -173,6 +156,8 @@ internal static class AlertNeeds
         { Kind: ProtectionAlerts.Kind } or { Code: JobCode.NoProtection, Machine: not null } =>
             new("Choose protection", $"/agents/{Uri.EscapeDataString(alert.Machine ?? string.Empty)}"),
         { Kind: "approval" } => new("Review", alert.Page),
+        { Kind: AlertKind.NextBoot } when alert.Page.StartsWith("/campaigns", StringComparison.Ordinal) =>
+            new("Remove the kernel…", alert.Page),
         { Kind: VerdictAlerts.ReleaseEnded or VerdictAlerts.ReleaseEnds } => new("See machines", "/guests?state=release"),
         { Kind: VerdictAlerts.RestartNeeded } => new("See machines", "/guests?state=restart"),
         { Kind: AlertKind.Exploited, Cves: [var only] } => new("See the fix", PageLinks.ToVulnerability(only)),

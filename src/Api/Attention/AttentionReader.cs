@@ -138,9 +138,7 @@ internal sealed partial class AttentionReader(
         // Many failed checks must not push a machine that is down off the list.
         if (failed.Total > MostMachines)
         {
-            string[] codes = [JobCode.ProbeFailed, JobCode.WorseAfterRun];
-            var ofUnhealthy = string.Join("||", codes.Select(code => $"{FailureNeeds.Filter}&&update_failure=='{code}'"));
-            var unhealthy = await ListMachines(ofUnhealthy, MostUnhealthy);
+            var unhealthy = await ListMachines(ResultReport.DownFilter, MostUnhealthy);
             facts = facts with { Failed = [.. unhealthy.Rows.UnionBy(failed.Rows, machine => machine.Id)] };
         }
 

@@ -35,10 +35,11 @@ internal static class FailureNeeds
             Cure = advice.Cure,
             Operation = operation,
         };
-        if (failure.Code is JobCode.ProbeFailed or JobCode.WorseAfterRun)
+        if (JobCode.IsUnhealthy(failure.Code))
         {
             var repair = ReportLink.ToRepair(machine);
-            return row with { Rank = NeedRank.Unhealthy, Cause = failure.Message, Help = new($"{repair.Text}…", repair.Page) };
+            var rank = JobCode.IsDown(failure.Code) ? NeedRank.Unhealthy : NeedRank.Error;
+            return row with { Rank = rank, Cause = failure.Message, Help = new($"{repair.Text}…", repair.Page) };
         }
 
         if (failure.Code is JobCode.NoProtection)
@@ -52,7 +53,7 @@ internal static class FailureNeeds
         }
 
         // What is held is read from the holds: a person or a newer version may have released them since.
-        row = row with { Cause = WhyUndone(failure), Cure = null, Help = new("Review holds", page) };
+        row = row with { Cause = RollbackText.Shorten(failure.Code, failure.Message), Cure = null, Help = new("Review holds", page) };
         if (operation is null || facts.Holds is not { } holds)
         {
             return row;
@@ -73,7 +74,8 @@ internal static class FailureNeeds
     {
         var mayHelp = FailureAdvice.For(failure).Help is FailureHelp.TryAgain or FailureHelp.CheckAgain
             && !JobCode.IsUndone(failure.Code)
-            && failure.Code is not (JobCode.NoProtection or JobCode.ProbeFailed or JobCode.WorseAfterRun);
+            && !JobCode.IsUnhealthy(failure.Code)
+            && failure.Code is not JobCode.NoProtection;
         var powers = Targets.ClusterOf(machine.Id) is { } cluster ? rights.On(cluster) : rights.Anywhere;
         if (!mayHelp || !powers.HasFlag(Powers.Operate))
         {
@@ -83,20 +85,5 @@ internal static class FailureNeeds
         var done = $"Checking {PrintableText.Line(row.Who, 80)} for updates.";
         NeedCall check = new("/api/patches", new Dictionary<string, string> { ["agent_id"] = machine.Id, ["mode"] = "dry-run" }, done);
         return row with { Help = new("Check again", null) { Calls = [check] }, Detail = row.Cure, Cure = null };
-    }
-
-    // The first sentence names what has failed. The rest is on the task's page.
-    private static string WhyUndone(Refusal failure)
-    {
-        var message = failure.Message;
-        var end = message.IndexOf(". ", StringComparison.Ordinal);
-        var first = (end < 0 ? message : message[..end]).TrimEnd('.');
-        if (failure.Code is JobCode.Reverted)
-        {
-            return $"{first}.";
-        }
-
-        first = RollbackText.FindCause(first) ?? first;
-        return first is "" ? $"{RollbackText.Title}." : $"{RollbackText.Title}: {char.ToLowerInvariant(first[0])}{first[1..]}.";
     }
 }

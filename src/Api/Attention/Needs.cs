@@ -92,7 +92,7 @@ internal sealed class Needs
             {
                 var page = $"/clusters/{cluster.Id}";
                 var same = Take(alert => alert.Cluster == cluster.Id && alert.Kind == problem.Code
-                    && (problem.Code is "quorum" || alert.Text.EndsWith($": {problem.Text}", StringComparison.Ordinal)));
+                    && (problem.Code is "quorum" || StoredAlerts.AddFields(alert).Cause == problem.Text));
                 var cause = AlertNeeds.AsSentence(problem.Text, beginsWithName: problem.Code is "node-offline");
                 yield return new(NeedRank.Cluster, cluster.Name, cause, new("See the cluster", page))
                 {
@@ -190,12 +190,23 @@ internal sealed class Needs
         var failure = machine.UpdateFailure ?? new(string.Empty, string.Empty);
         var isInstallation = machine.InstallFailure == failure;
         var row = FailureNeeds.Of(machine.Id, AgentRow.NameOf(machine), failure, machine.UpdateOperation, facts);
+        if (machine is HostRow && row.Rank is NeedRank.Unhealthy)
+        {
+            // Its guests are still running, so it is not down. It also has no snapshot.
+            row = row with { Rank = NeedRank.Error, Cure = "Fix the cause, or open its page to revert the update or accept its state." };
+        }
+
         if (!isInstallation)
         {
             row = FailureNeeds.WithCheckAgain(row, machine, failure, facts.Rights);
         }
 
         var same = Take(alert => alert.Machine == machine.Id && alert.Code == failure.Code);
+        if (JobCode.IsUnhealthy(failure.Code))
+        {
+            row = row with { Cure = same?.Advice ?? row.Cure };
+        }
+
         if (failure.Code is JobCode.NoProtection)
         {
             var warning = Take(alert => alert.Machine == machine.Id && alert.Kind is ProtectionAlerts.Kind);

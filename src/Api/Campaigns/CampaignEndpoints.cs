@@ -167,7 +167,8 @@ internal static class CampaignEndpoints
             var started = await grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value).Start(id, order);
             return started switch
             {
-                { IsRefused: false } => TypedResults.Accepted(Path(cluster, id), CampaignView.Of(cluster, started.Value)),
+                { IsRefused: false } =>
+                    TypedResults.Accepted(Path(cluster, started.Value.Id!.Value), CampaignView.Of(cluster, started.Value)),
                 { Refusal: var refusal } when FieldOf(refusal) is { } field => Problems.Invalid(new Dictionary<string, string[]> { [field] = [refusal.Message] }),
                 { Refusal: var refusal } => TypedResults.Problem(refusal.ToProblem()),
             };

@@ -17,15 +17,15 @@ internal static class CampaignStream
     public static async Task Follow(ClusterId cluster, JobId id, int after, IGrainFactory grains, HttpContext http)
     {
         var (orchestrator, campaigns) = (grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value), grains.GetGrain<ICampaignsGrain>(0));
-        var events = new EventStream(http);
+        using var events = new EventStream(http);
         long version = 0;
         var eventsOfLastStatus = 0;
         try
         {
-            while (!http.RequestAborted.IsCancellationRequested)
+            while (!events.Ending.IsCancellationRequested)
             {
                 var seen = version;
-                var page = await orchestrator.Watch(version, CampaignPage.MaxWait);
+                var page = await orchestrator.Watch(version, CampaignPage.MaxWait).WaitAsync(events.Ending);
                 version = page.Version;
                 var told = 0;
                 while (await campaigns.Events(id, after, Page) is { Count: > 0 } some)
@@ -65,14 +65,14 @@ internal static class CampaignStream
                 }
             }
         }
-        catch (Exception failure) when (Problems.IsUnavailable(failure))
+        catch (Exception failure) when (Problems.IsUnavailable(failure) && !events.Ending.IsCancellationRequested)
         {
             // Once its first byte is out there is no other answer; the client comes back to where it was by itself.
             await events.Send($"{after}", "error", """{"code":"unavailable"}""");
         }
-        catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
+        catch (OperationCanceledException) when (events.Ending.IsCancellationRequested)
         {
-            // Whoever watched has gone.
+            // The client has gone, or the server is stopping and the client will reconnect.
         }
     }
 }

@@ -32,6 +32,15 @@ internal sealed class FileAge
         new(FileForm.Version3, "schedules", "options.nightly"),
         new(FileForm.Version3, "schedules", "options.reboot_server"),
         new(FileForm.Version3, "schedules", "options.remove_old_kernels") { OnlyValue = false },
+
+        new(FileForm.Version3, "protections", "block_bad_versions"),
+        new(FileForm.Version3, "schedules", "options.protection.block_bad_versions"),
+        new(FileForm.Version3, "protections", "isolate"),
+        new(FileForm.Version3, "schedules", "options.protection.isolate"),
+        new(FileForm.Version3, "schedules", "options.remove_bad_kernels"),
+        new(FileForm.Version3, "schedules", "options.remove_kernel"),
+        new(FileForm.Version3, "schedules", "options.debian_security"),
+        new(FileForm.Version3, "schedules", "options.accept_newer_versions"),
     ];
 
     private readonly FileForm form;
@@ -53,7 +62,11 @@ internal sealed class FileAge
         var actions = (document["schedules"] as JsonArray ?? []).OfType<JsonObject>().Select(schedule => $"{schedule["action"]}");
         PredatesNightlySchedule = form < FileForm.Version2WithPolicies
             && actions.Any(action => action.EndsWith("guests", StringComparison.OrdinalIgnoreCase));
+        PredatesNodeSecurity = form < FileForm.Version3 && actions.Contains("campaign", StringComparer.OrdinalIgnoreCase);
     }
+
+    /// <summary>True for a file that upgrades nodes, but is too old to have the schedule for Debian's fixes.</summary>
+    public bool PredatesNodeSecurity { get; }
 
     /// <summary>True for a file that updates guests, but is too old to have the nightly schedule that goes with that.</summary>
     public bool PredatesNightlySchedule { get; }

@@ -152,7 +152,9 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
     public override bool IsNewerThanFile(Thing thing)
     {
         var schedule = Draft.Stored.Book.Find(thing.Key)!;
-        return schedule.IsNightly && Draft.File.PredatesNightlySchedule && schedule.Groups.All(Draft.File.HasGroup);
+        var isNewer = (schedule.IsNightly && Draft.File.PredatesNightlySchedule)
+            || (schedule.InstallsDebianFixes && Draft.File.PredatesNodeSecurity);
+        return isNewer && schedule.Groups.All(Draft.File.HasGroup);
     }
 
     public override Step? Remove(Thing thing, Entry errors)

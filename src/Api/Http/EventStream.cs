@@ -1,18 +1,24 @@
 namespace NannyOrleans.Api.Http;
 
 /// <summary>Server-sent events (WHATWG HTML, section 9.2), each flushed at once.</summary>
-internal sealed class EventStream
+internal sealed class EventStream : IDisposable
 {
     private readonly HttpContext http;
+    private readonly CancellationTokenSource ending;
 
     /// <summary>Begins the answer.</summary>
     public EventStream(HttpContext http)
     {
         this.http = http;
+        var stopping = http.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        ending = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
         http.Response.ContentType = "text/event-stream";
         http.Response.Headers.CacheControl = "no-store";
         http.Response.Headers["X-Accel-Buffering"] = "no"; // a proxy that collects answers would show nothing until the end
     }
+
+    /// <summary>Cancelled when the client has gone, or the server begins to stop. An open stream would hold up the shutdown.</summary>
+    public CancellationToken Ending => ending.Token;
 
     /// <summary>Sends an event.</summary>
     /// <param name="id">Where a client that comes back goes on from.</param>
@@ -32,9 +38,12 @@ internal sealed class EventStream
     /// <summary>Says something that is no event, or a proxy takes the connection for dead.</summary>
     public Task Say(string comment) => Write($": {comment}\n\n");
 
+    /// <inheritdoc/>
+    public void Dispose() => ending.Dispose();
+
     private async Task Write(string text)
     {
-        await http.Response.WriteAsync(text, http.RequestAborted);
-        await http.Response.Body.FlushAsync(http.RequestAborted);
+        await http.Response.WriteAsync(text, Ending);
+        await http.Response.Body.FlushAsync(Ending);
     }
 }

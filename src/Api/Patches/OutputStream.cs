@@ -67,18 +67,18 @@ internal static class OutputStream
 
     private static async Task Follow(IOperationGrain grain, OutputPosition from, HttpContext http)
     {
-        var events = new EventStream(http);
+        using var events = new EventStream(http);
         OperationStatus? seen = null;
         try
         {
-            while (!http.RequestAborted.IsCancellationRequested)
+            while (!events.Ending.IsCancellationRequested)
             {
                 OutputPage? page;
                 try
                 {
-                    page = await grain.ReadOutput(from, seen, OutputPage.MaxWait);
+                    page = await grain.ReadOutput(from, seen, OutputPage.MaxWait).WaitAsync(events.Ending);
                 }
-                catch (Exception failure) when (Problems.IsUnavailable(failure))
+                catch (Exception failure) when (Problems.IsUnavailable(failure) && !events.Ending.IsCancellationRequested)
                 {
                     // Said once its first byte is out there is no other answer; the client comes back to where it was by itself.
                     await events.Send($"{from}", "error", """{"code":"unavailable"}""");
@@ -113,9 +113,9 @@ internal static class OutputStream
                 }
             }
         }
-        catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
+        catch (OperationCanceledException) when (events.Ending.IsCancellationRequested)
         {
-            // Whoever watched has gone.
+            // The client has gone, or the server is stopping and the client will reconnect.
         }
 
         Task Send<T>(string name, T data) => events.Send($"{from}", name, JsonSerializer.Serialize(data, Json));

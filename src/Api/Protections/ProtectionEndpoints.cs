@@ -165,7 +165,8 @@ internal static class ProtectionEndpoints
         var groups = await grains.GroupsOf(all.Rules, inside);
         var never = ProtectionScopes.NeverRestarted(all.Protections, guest, groups);
         var merged = GuestAgents.WithSnapshot(ProtectionScopes.Of(all.Protections, guest.Id, groups), guest.Guest, guest.Node);
-        return merged with { NeverRestart = never is [] ? null : never };
+        var blocks = ProtectionScopes.BlocksBadVersions(all.Protections, guest, groups);
+        return merged with { NeverRestart = never is [] ? null : never, BlockBadVersions = blocks };
     }
 
     /// <summary>Judges a scope's protection whose own fields are right, or with null its removal. Of no use if there are errors.</summary>

@@ -52,6 +52,11 @@ internal static class RepairSteps
             return new("revert", Manual, $"You can revert the packages of an update for {days}.");
         }
 
+        if (Reverts.CountDaysUntilBoot(machine, policy) is { } limit)
+        {
+            days += $", and then until the next healthy boot ({limit} days at most)";
+        }
+
         return new("revert", Automatic, $"The packages at fault are reverted without losing data. Previous versions are kept for {days}.");
     }
 
@@ -80,6 +85,7 @@ internal static class RepairSteps
             return new("rollback", Automatic, "The snapshot is rolled back, even if that discards data written since.");
         }
 
-        return new("rollback", Automatic, "The snapshot is rolled back only if the guest has one volume and has written no data since.");
+        var condition = policy.Isolate is true ? "either was isolated or has written no data since" : "has written no data since";
+        return new("rollback", Automatic, $"The snapshot is rolled back only if the guest has one volume and {condition}.");
     }
 }

@@ -52,13 +52,17 @@ internal static class RevertEndpoints
 
         var all = await grains.GetGrain<IGroupsGrain>(0).All();
         var policy = ProtectionScopes.Of(all.Protections, (guest ?? machine).Id, await grains.GroupsOf(all.Rules, machine));
-        if (await grains.HoldsServer(machine))
+        var holdsServer = await grains.HoldsServer(machine);
+        if (holdsServer)
         {
             policy = policy with { Rollback = RollbackRule.Never };
         }
 
         var options = await grains.ListRevertOptions(machine, clock.GetUtcNow());
-        return TypedResults.Ok(new RepairsView(RepairSteps.List(machine, guest, policy), Array.ConvertAll(options, Describe)));
+        return TypedResults.Ok(new RepairsView(RepairSteps.List(machine, guest, policy), Array.ConvertAll(options, Describe))
+        {
+            Isolation = machine.IsHost ? null : await grains.DescribeIsolation(machine, policy, holdsServer),
+        });
     }
 
     internal static async Task<Results<Accepted<OperationView>, ValidationProblem, ProblemHttpResult>> Start(
@@ -93,13 +97,23 @@ internal static class RevertEndpoints
             return new Refusal("campaign-running", Running).ToResult()!;
         }
 
-        var packages = request.Packages ?? [.. option.Value!.Packages.Select(package => package.Name)];
-        var order = new RevertOrder(option.Value!.Update.Id) { Packages = packages, Force = request.Force is true };
+        var packages = option.Value!.Select(request.Packages, request.Force is true);
+        var obstacle = packages.Refusal
+            ?? (campaign is null ? null : await grains.RefuseRevert(machine.Cluster, machine.Node.Name, campaign, clock));
+        if (obstacle is not null)
+        {
+            return obstacle.ToResult()!;
+        }
+
+        var order = new RevertOrder(option.Value.Update.Id) { Packages = packages.Value, Force = request.Force is true };
         var entry = await grains.PrepareRevert(settings, PatchStart.NewId(now), machine, option.Value, order, who.Name, now);
         return await RollbackEndpoints.Queue(entry, log);
     }
 
     private static RevertibleUpdateView Describe(RevertOption option) => new(
         option.Update.Id.Value, option.Update.CompletedAt ?? option.Update.CreatedAt, option.Until,
-        [.. option.Packages.Select(package => new RevertiblePackageView(package.Name, package.To, package.From!))]);
+        [
+            .. option.Packages.Select(
+                package => new RevertiblePackageView(package.Name, package.To, package.From!) { Risk = option.FindRisk(package) }),
+        ]);
 }

@@ -106,7 +106,7 @@ internal static class CoverageEndpoints
                 return refused;
             }
 
-            if (accepted.Contains(OfferNames.Revert) && await new SettingWrites(http, grains, clock).TurnRevertsOn() is { } notStored)
+            if (await new SettingWrites(http, grains, clock).AcceptProtectionOffers(accepted) is { } notStored)
             {
                 return notStored;
             }
@@ -192,9 +192,18 @@ internal static class CoverageEndpoints
             yield return (schedule, ScheduleSpec.Of(schedule).TurnOn(ScheduleSwitch.RebootServer));
         }
 
-        foreach (var schedule in accepted.Contains(OfferNames.OldKernels) ? coverage.KeepingKernels : [])
+        var removeOld = accepted.Contains(OfferNames.OldKernels) ? coverage.KeepingKernels : [];
+        var removeBad = accepted.Contains(OfferNames.BadKernels) ? coverage.KeepingBadKernels : [];
+        foreach (var schedule in removeOld.Union(removeBad))
         {
-            yield return (schedule, ScheduleSpec.Of(schedule).TurnOn(ScheduleSwitch.RemoveOldKernels));
+            var spec = ScheduleSpec.Of(schedule);
+            spec = removeOld.Contains(schedule) ? spec.TurnOn(ScheduleSwitch.RemoveOldKernels) : spec;
+            yield return (schedule, removeBad.Contains(schedule) ? spec.TurnOn(ScheduleSwitch.RemoveBadKernels) : spec);
+        }
+
+        if (accepted.Contains(OfferNames.NodeSecurity) && coverage.LackingNodeSecurity is { } monthly)
+        {
+            yield return (null, ScheduleSpec.Of(monthly).CreateNightlyForNodes(monthly.FindTimeOfDay(now)));
         }
     }
 
@@ -230,10 +239,12 @@ internal static class CoverageEndpoints
             {
                 _ when schedule.IsNightly => $"options.{NightlyRuns.Option}: true",
                 ScheduleAction.Reboot => $"options.{OldCodeRestarts.ServerOption}: true",
-                ScheduleAction.Campaign => $"options.{ScheduleSwitch.RemoveOldKernels.Name}: true",
+                _ when schedule.InstallsDebianFixes => "options.debian_security: true",
+                ScheduleAction.Campaign => string.Join(", ", ScheduleSwitch.List(schedule.Action)
+                    .Where(option => option.Read(schedule) is true).Select(option => $"options.{option.Name}: true")),
                 _ => $"options.sources: {string.Join(", ", schedule.Patch.SourceNames())}",
             };
-            var action = schedule.IsNightly ? "create-schedule" : "replace-schedule";
+            var action = schedule.IsNightly || schedule.InstallsDebianFixes ? "create-schedule" : "replace-schedule";
             if (await writes.Store(action, schedule.Name, detail, () => grains.Book().Put(schedule)) is { } refused)
             {
                 return refused;

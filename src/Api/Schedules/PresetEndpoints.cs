@@ -77,10 +77,12 @@ internal static class PresetEndpoints
         }
 
         // Otherwise the box that the administrator has just cleared would come back as an offer.
-        var hasDeclinedNightly = request.NightlySecurity is false && request.DryRun is not true && changes.Count > 0;
-        if (hasDeclinedNightly && who.Rights.Everywhere.HasFlag(Powers.Administer))
+        (string Offer, bool? IsOn)[] boxes =
+            [(OfferNames.Nightly, request.NightlySecurity), (OfferNames.NodeSecurity, request.NodeSecurity)];
+        string[] declined = [.. boxes.Where(box => box.IsOn is false).Select(box => box.Offer)];
+        if (declined is not [] && request.DryRun is not true && changes.Count > 0 && who.Rights.Everywhere.HasFlag(Powers.Administer))
         {
-            await grains.Book().Answer([OfferNames.Nightly, OfferNames.AllAtOnce], isYes: false);
+            await grains.Book().Answer([.. declined, OfferNames.AllAtOnce], isYes: false);
         }
 
         if (changes.Count > 0)
@@ -91,7 +93,12 @@ internal static class PresetEndpoints
         if (plan.TurnsProtectionOn)
         {
             var reverts = setup.Revert ? " A bad update is reverted where that is safe." : null;
-            changes.Add($"Each guest gets a snapshot before its update, or else a backup.{reverts}");
+            var blocks = setup.BlockBadVersions ? " An apt pin keeps unattended-upgrades from reinstalling a bad version." : null;
+            changes.Add($"Each guest gets a snapshot before its update, or else a backup.{reverts}{blocks}");
+            if (setup.Isolate)
+            {
+                changes.Add("A guest is briefly unreachable while an application is updated, so that a bad version can be rolled back.");
+            }
         }
 
         kept.Add(plan.WarnIfUnprotected());
@@ -154,6 +161,7 @@ internal static class PresetEndpoints
         {
             TimeZone = zone.Id,
             NightlySecurity = request.NightlySecurity ?? usual.NightlySecurity,
+            NodeSecurity = request.NodeSecurity ?? usual.NodeSecurity,
             RebootGuests = request.RebootGuests ?? usual.RebootGuests,
         };
         if (request.When?.Trim() is not { } when)
@@ -200,7 +208,8 @@ internal static class PresetEndpoints
             return $"The schedule {spec.Name} already exists{state}, and keeps its time and options. Edit it to change them.";
         }
 
-        var repeating = book.Schedules.Where(schedule => OneTime.Parse(schedule.When) is null && !schedule.IsExploitedOnly);
+        var repeating = book.Schedules.Where(schedule => OneTime.Parse(schedule.When) is null && !schedule.IsExploitedOnly)
+            .Where(schedule => !schedule.InstallsDebianFixes || spec.Name is NightlyNodeRuns.Name);
         if (repeating.FirstOrDefault(schedule => who.Sees(schedule) && ScheduleSpec.Of(schedule).Action == spec.Action) is not { } own)
         {
             return null;

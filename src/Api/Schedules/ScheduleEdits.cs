@@ -10,6 +10,7 @@ namespace NannyOrleans.Api.Schedules;
 internal static class ScheduleEdits
 {
     private static readonly string[] KeptAtNight = ["restart_services", "exclusions", "protection", "timeout_seconds", "wait_seconds"];
+    private static readonly string[] KeptForNodes = ["nodes", "exclusions", "accept_warnings", "accept_repository_problems"];
 
     /// <summary>Sets an option, and replaces it under any other capitalisation.</summary>
     public static ScheduleSpec WithOption<T>(this ScheduleSpec spec, string name, T value) =>
@@ -32,6 +33,25 @@ internal static class ScheduleEdits
             Options = new((weekly.Options ?? []).Where(option => KeptAtNight.Contains(option.Key, StringComparer.OrdinalIgnoreCase))),
         };
         return nightly.WithOption("security_only", true).TurnOn(ScheduleSwitch.Nightly);
+    }
+
+    /// <summary>Creates the schedule that installs Debian's security fixes every night on the nodes of one that upgrades them.</summary>
+    public static ScheduleSpec CreateNightlyForNodes(this ScheduleSpec upgrades, TimeOnly upgradeTime)
+    {
+        var length = NightlyNodeRuns.Lead - NightlyRuns.Lead;
+        var nightly = upgrades with
+        {
+            Name = NightlyNodeRuns.Name,
+            When = $"every day at {Format(upgradeTime.Add(-NightlyNodeRuns.Lead))}",
+            WindowMinutes = (int)length.TotalMinutes,
+            ApprovalHours = null,
+            DownloadHours = null,
+            Follows = null,
+            Options = new((upgrades.Options ?? []).Where(option => KeptForNodes.Contains(option.Key, StringComparer.OrdinalIgnoreCase))),
+        };
+
+        // A node waits for a running backup, but leaves half of the window to the others.
+        return nightly.WithOption("debian_security", true).WithOption("limits", new { gate_seconds = (int)length.TotalSeconds / 2 });
     }
 
     public static string Format(TimeOnly time) => time.ToString("HH:mm", CultureInfo.InvariantCulture);

@@ -73,8 +73,7 @@ internal static class ScheduleEndpoints
         var problem = saved.Problem;
         if (protects)
         {
-            var withReverts = Setup.Recommended.ExcludeDeclined(book).Revert;
-            problem ??= await new SettingWrites(http, grains, clock).TurnProtectionOn(who, withReverts);
+            problem ??= await new SettingWrites(http, grains, clock).TurnProtectionOn(who, Setup.Recommended.ExcludeDeclined(book));
         }
 
         problem ??= (await grains.Book().Put(schedule)).ToResult();

@@ -16,7 +16,7 @@ internal static class ScheduledCall
 {
     /// <summary>The fields of a request that a schedule decides itself, and so refuses as options.</summary>
     public static readonly string[] OwnFields =
-        ["mode", "agent_id", "agent_ids", "filter", "plan", "plans", "start_at", "window_end", "force", "download"];
+        ["mode", "agent_id", "agent_ids", "filter", "plan", "plans", "start_at", "window_end", "force", "download", "remove_kernel"];
 
     /// <summary>Lists the options of an action with their types: the fields of its request, and its switches.</summary>
     public static Dictionary<string, Type> ListOptions(ScheduleAction action)
@@ -86,8 +86,12 @@ internal static class ScheduledCall
     {
         if (schedule.Action is ScheduleAction.Campaign)
         {
-            var removesKernels = ScheduleSwitch.RemoveOldKernels.Read(schedule) is true;
-            return Campaign(schedule, JsonBody<CampaignRequest>.Parse(request) with { Mode = "apply", RemoveOldKernels = removesKernels });
+            return Campaign(schedule, JsonBody<CampaignRequest>.Parse(request) with
+            {
+                Mode = "apply",
+                RemoveOldKernels = ScheduleSwitch.RemoveOldKernels.Read(schedule) is true,
+                RemoveBadKernels = ScheduleSwitch.RemoveBadKernels.Read(schedule) is true,
+            });
         }
 
         if (schedule.Action is ScheduleAction.Reboot)
@@ -156,7 +160,8 @@ internal static class ScheduledCall
         {
             Mode = PatchMode.Apply,
             Exclusions = order?.Exclusions ?? [],
-            SecurityOnly = request.SecurityOnly,
+            SecurityOnly = request.SecurityOnly || request.DebianSecurity,
+            DebianSecurity = request.DebianSecurity,
             RemoveOldKernels = request.RemoveOldKernels,
         };
         return (schedule with { Campaign = order, Patch = patch }, errors);

@@ -5,6 +5,7 @@ using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Protections;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
@@ -34,7 +35,7 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
     }
 
     /// <summary>Turns protection on for all guests, unless a person has chosen their method.</summary>
-    public async Task<ProblemHttpResult?> TurnProtectionOn(Requester who, bool withReverts)
+    public async Task<ProblemHttpResult?> TurnProtectionOn(Requester who, Setup setup)
     {
         const string All = ProtectionScopes.Default;
         var groups = grains.GetGrain<IGroupsGrain>(0);
@@ -44,9 +45,20 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
             return null;
         }
 
-        // An older silo would drop the field. It is offered after the upgrade.
+        // An older silo would drop these fields. They are offered after the upgrade.
         var next = ProtectionScopes.TurnedOn(stored.Protections)[All];
-        if (!withReverts || !await grains.AreAllSilosUpgraded())
+        var isUpgraded = await grains.AreAllSilosUpgraded();
+        if (setup.BlockBadVersions && isUpgraded)
+        {
+            next = next with { BlockBadVersions = next.BlockBadVersions ?? true };
+        }
+
+        if (setup.Isolate && isUpgraded)
+        {
+            next = next with { Isolate = next.Isolate ?? true };
+        }
+
+        if (!setup.Revert || !isUpgraded)
         {
             next = next with { Revert = stored.Protections.GetValueOrDefault(All)?.Revert };
         }
@@ -55,12 +67,25 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
             ?? await Store("put-protection", All, "method: not set -> snapshot-or-backup", () => groups.Protect(All, next));
     }
 
-    /// <summary>Turns reverts on for all machines.</summary>
-    public async Task<ProblemHttpResult?> TurnRevertsOn()
+    /// <summary>Turns on the parts of the protection for all machines that some accepted offers stand for.</summary>
+    public async Task<ProblemHttpResult?> AcceptProtectionOffers(string[] accepted)
     {
         const string All = ProtectionScopes.Default;
+        var names = accepted.Intersect([OfferNames.Revert, OfferNames.BlockBadVersions, OfferNames.Isolate]).ToArray();
+        if (names.Length is 0)
+        {
+            return null;
+        }
+
         var groups = grains.GetGrain<IGroupsGrain>(0);
-        var next = ((await groups.All()).Protections.GetValueOrDefault(All) ?? new()) with { Revert = true };
-        return await Store("put-protection", All, "revert: not set -> true", () => groups.Protect(All, next));
+        var stored = (await groups.All()).Protections.GetValueOrDefault(All) ?? new();
+        var next = stored with
+        {
+            Revert = names.Contains(OfferNames.Revert) ? true : stored.Revert,
+            BlockBadVersions = names.Contains(OfferNames.BlockBadVersions) ? true : stored.BlockBadVersions,
+            Isolate = names.Contains(OfferNames.Isolate) ? true : stored.Isolate,
+        };
+        var detail = string.Join("; ", names.Select(name => $"{name}: not set -> true"));
+        return await Store("put-protection", All, detail, () => groups.Protect(All, next));
     }
 }

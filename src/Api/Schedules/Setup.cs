@@ -9,9 +9,20 @@ internal sealed record Setup
 {
     public const string Guests = "guests";
 
-    /// <summary>The one definition of the recommended setup. A new member that is on here also needs an <see cref="Offer"/>.</summary>
-    public static readonly Setup Recommended =
-        new() { Protect = true, Revert = true, NightlySecurity = true, RemoveOldKernels = true, RebootServer = true };
+    /// <summary>The one definition of the recommended setup. A new kind of change here also needs an <see cref="Offer"/>.</summary>
+    public static readonly Setup Recommended = new()
+    {
+        Protect = true,
+        Revert = true,
+        BlockBadVersions = true,
+        Isolate = true,
+        NightlySecurity = true,
+        NodeSecurity = true,
+        RemoveOldKernels = true,
+        RemoveBadKernels = true,
+        ApprovesDowntime = true,
+        RebootServer = true,
+    };
 
     private const string Nodes = "hosts";
     private const string Reboots = "restarts";
@@ -30,9 +41,23 @@ internal sealed record Setup
     /// <summary>True when <see cref="Protect"/> also turns reverts on.</summary>
     public bool Revert { get; init; }
 
+    /// <summary>True when <see cref="Protect"/> also keeps bad versions from unattended-upgrades.</summary>
+    public bool BlockBadVersions { get; init; }
+
+    /// <summary>True when <see cref="Protect"/> also keeps clients out while an application is updated.</summary>
+    public bool Isolate { get; init; }
+
     public bool NightlySecurity { get; init; }
 
+    /// <summary>True to install Debian's security fixes on nodes every night.</summary>
+    public bool NodeSecurity { get; init; }
+
     public bool RemoveOldKernels { get; init; }
+
+    public bool RemoveBadKernels { get; init; }
+
+    /// <summary>True when the nodes' approval covers newer versions, and our snapshots don't turn a migration into a shutdown.</summary>
+    public bool ApprovesDowntime { get; init; }
 
     public bool RebootGuests { get; init; }
 
@@ -42,7 +67,7 @@ internal sealed record Setup
     /// <summary>Nodes are updated on the weekday before the guests, so that their windows never overlap.</summary>
     public DayOfWeek NodeDay => ShiftDay(-1);
 
-    public static bool CreatesSchedule(string name) => name is Guests or Nodes or Reboots or Coverage.NightlyName;
+    public static bool CreatesSchedule(string name) => name is Guests or Nodes or Reboots or Coverage.NightlyName or NightlyNodeRuns.Name;
 
     public Setup StartAt(DateTimeOffset local, string zone) =>
         this with { Day = local.DayOfWeek, Time = TimeOnly.FromTimeSpan(local.TimeOfDay), TimeZone = zone };
@@ -51,8 +76,12 @@ internal sealed record Setup
     public Setup ExcludeDeclined(ScheduleBook book) => this with
     {
         Revert = Revert && !OfferNames.IsDeclined(OfferNames.Revert, book),
+        BlockBadVersions = BlockBadVersions && !OfferNames.IsDeclined(OfferNames.BlockBadVersions, book),
+        Isolate = Isolate && !OfferNames.IsDeclined(OfferNames.Isolate, book),
         NightlySecurity = NightlySecurity && !OfferNames.IsDeclined(OfferNames.Nightly, book),
         RemoveOldKernels = RemoveOldKernels && !OfferNames.IsDeclined(OfferNames.OldKernels, book),
+        RemoveBadKernels = RemoveBadKernels && !OfferNames.IsDeclined(OfferNames.BadKernels, book),
+        NodeSecurity = NodeSecurity && !OfferNames.IsDeclined(OfferNames.NodeSecurity, book),
         RebootServer = RebootServer && !OfferNames.IsDeclined(OfferNames.ServerReboot, book),
     };
 
@@ -73,7 +102,15 @@ internal sealed record Setup
 
         var nodes = Create(Nodes, "campaign", $"first {NodeDay} at {time}") with { ApprovalHours = 18 };
         var text = $"Nodes are updated on the first {NodeDay} of the month at {time}, after your approval.";
+        nodes = ApprovesDowntime ? nodes.WithOption("accept_newer_versions", true).WithOption("remove_snapshots", true) : nodes;
+        nodes = RemoveBadKernels ? nodes.TurnOn(ScheduleSwitch.RemoveBadKernels) : nodes;
         yield return RemoveOldKernels ? (nodes.TurnOn(ScheduleSwitch.RemoveOldKernels), $"{text} Old kernels are removed.") : (nodes, text);
+        if (NodeSecurity)
+        {
+            var fixes = nodes.CreateNightlyForNodes(Time);
+            yield return (fixes, $"Nodes get Debian's security fixes {fixes.When}, without a reboot.");
+        }
+
         if (RebootGuests)
         {
             var later = ScheduleEdits.Format(Time.AddHours(1, out var days));

@@ -57,7 +57,7 @@ internal sealed class SetupPlan(
     public async Task<ProblemHttpResult?> Save(HttpContext http)
     {
         // Protection has another store. It goes first, because it starts no work, and no crash may leave a schedule without it.
-        if (TurnsProtectionOn && await new SettingWrites(http, grains, clock).TurnProtectionOn(who, setup.Revert) is { } unprotected)
+        if (TurnsProtectionOn && await new SettingWrites(http, grains, clock).TurnProtectionOn(who, setup) is { } unprotected)
         {
             return unprotected;
         }

@@ -52,6 +52,24 @@ public record CampaignRequest(string? Mode) : IAudited
     /// <summary>Whether each node's update removes the kernels that apt no longer needs and that are older than the running one.</summary>
     public bool RemoveOldKernels { get; init; }
 
+    /// <summary>Whether a kernel that the update adds is removed and held if it can't be configured, or fails its trial boot.</summary>
+    public bool RemoveBadKernels { get; init; }
+
+    /// <summary>
+    /// Instead of an update, go back from this kernel, such as <c>7.0.14-1-pve</c> or <c>newest</c>. It is removed together with all newer
+    /// ones, and held. A node that runs it is first rebooted into the previous kernel.
+    /// </summary>
+    public string? RemoveKernel { get; init; }
+
+    /// <summary>
+    /// Whether only the fixes from Debian-Security are installed, without any Proxmox package and without a reboot. In a cluster, the
+    /// first of <c>nodes</c>, or else the first node by name, gets each fix a day before the others.
+    /// </summary>
+    public bool DebianSecurity { get; init; }
+
+    /// <summary>Whether an approved plan also covers newer versions, unless they add a removal, a kernel series or a reboot.</summary>
+    public bool AcceptNewerVersions { get; init; }
+
     /// <summary>When a node fails: <c>stop</c> (the usual), <c>skip-node</c>.</summary>
     public string? OnFailure { get; init; }
 
@@ -124,12 +142,16 @@ public record CampaignRequest(string? Mode) : IAudited
             GuestTag = GuestTag,
             Drain = Choice<DrainPolicy>(errors, "drain", Drain, DrainPolicy.Migrate),
             HaPinned = Choice<Domain.Campaigns.HaPinned>(errors, "ha_pinned", HaPinned, Domain.Campaigns.HaPinned.Refuse),
-            Reboot = Choice<RebootPolicy>(errors, "reboot", Reboot, RebootPolicy.IfNeeded),
+            Reboot = Choice<RebootPolicy>(errors, "reboot", Reboot, DebianSecurity ? RebootPolicy.Never : RebootPolicy.IfNeeded),
             OnFailure = Choice<FailurePolicy>(errors, "on_failure", OnFailure, FailurePolicy.Stop),
             WithoutQuorum = Choice<Domain.Campaigns.WithoutQuorum>(errors, "without_quorum", WithoutQuorum, Domain.Campaigns.WithoutQuorum.Stop),
             RemoveSnapshots = RemoveSnapshots,
             RestartCeph = RestartCeph,
             RemoveOldKernels = RemoveOldKernels,
+            RemoveBadKernels = RemoveBadKernels,
+            RemoveKernel = RemoveKernel?.Trim(),
+            DebianSecurity = DebianSecurity,
+            AcceptNewerVersions = AcceptNewerVersions,
             ApproveReboots = ApproveReboots,
             ByHand = ByHand,
             CephFlags = CephFlags ?? true,
@@ -137,7 +159,7 @@ public record CampaignRequest(string? Mode) : IAudited
             AcceptWarnings = ReadAcceptedWarnings(errors),
             WindowEnd = ReadWindowEnd(errors, WindowEnd, now),
             Exclusions = ReadExclusions(errors),
-            SecurityOnly = SecurityOnly,
+            SecurityOnly = SecurityOnly || DebianSecurity,
             RestartServices = RestartServices,
             RestartsNoService = WishForServices is false,
             Plans = ReadPlans(errors),
@@ -158,6 +180,14 @@ public record CampaignRequest(string? Mode) : IAudited
         if (ByHand)
         {
             RefuseBesideByHand(errors, order);
+        }
+        else if (order.RemoveKernel is { } kernel)
+        {
+            RefuseBesideKernelRevert(errors, order, kernel);
+        }
+        else if (DebianSecurity)
+        {
+            RefuseBesideDebianSecurity(errors, order);
         }
 
         return errors.Count > 0 ? (null, errors) : (order, errors);
@@ -194,6 +224,9 @@ public record CampaignRequest(string? Mode) : IAudited
             ("without_quorum", order.WithoutQuorum is not Domain.Campaigns.WithoutQuorum.Stop),
             ("restart_ceph", RestartCeph),
             ("remove_old_kernels", RemoveOldKernels),
+            ("remove_bad_kernels", RemoveBadKernels),
+            ("remove_kernel", RemoveKernel is not null),
+            ("debian_security", DebianSecurity),
             ("approve_reboots", ApproveReboots),
             ("window_end", WindowEnd is not null),
             ("exclusions", Exclusions is [_, ..]),
@@ -201,9 +234,52 @@ public record CampaignRequest(string? Mode) : IAudited
             ("restart_services", RestartServices),
             ("plans", Plans is not null),
         ];
-        foreach (var (field, _) in others.Where(other => other.IsGiven))
+        Refuse(errors, others, "by_hand, which installs nothing, reboots nothing and has no time limit");
+    }
+
+    private void RefuseBesideKernelRevert(Dictionary<string, string[]> errors, CampaignOrder order, string kernel)
+    {
+        if (kernel is not KernelReverts.Newest && !KernelReverts.IsRelease(kernel))
         {
-            errors[field] = ["It does not go with by_hand, which installs nothing, reboots nothing and has no time limit. Leave it out."];
+            errors["remove_kernel"] = ["It must be the release of a kernel as uname -r shows it, such as 7.0.14-1-pve, or newest."];
+        }
+
+        (string Field, bool IsGiven)[] others =
+        [
+            ("guests", order.Guests is not GuestsFirst.None),
+            ("reboot", order.Reboot is not RebootPolicy.IfNeeded),
+            ("without_quorum", order.WithoutQuorum is not Domain.Campaigns.WithoutQuorum.Stop),
+            ("restart_ceph", RestartCeph),
+            ("debian_security", DebianSecurity),
+            ("security_only", SecurityOnly),
+            ("plans", Plans is not null),
+        ];
+        Refuse(errors, others, "remove_kernel, which installs nothing and only reboots a node that runs that kernel");
+        if (order.Mode is not PatchMode.Apply)
+        {
+            errors.TryAdd("mode", ["With remove_kernel it must be apply. To see what would happen, ask for the plan."]);
+        }
+    }
+
+    private void RefuseBesideDebianSecurity(Dictionary<string, string[]> errors, CampaignOrder order)
+    {
+        (string Field, bool IsGiven)[] others =
+        [
+            ("guests", order.Guests is not GuestsFirst.None),
+            ("reboot", order.Reboot is not RebootPolicy.Never),
+            ("canary", Canary is not null),
+            ("restart_ceph", RestartCeph),
+            ("remove_old_kernels", RemoveOldKernels),
+            ("plans", Plans is not null),
+        ];
+        Refuse(errors, others, "debian_security, which only installs Debian's fixes on nodes, with one node a day ahead");
+    }
+
+    private static void Refuse(Dictionary<string, string[]> errors, (string Field, bool IsGiven)[] fields, string option)
+    {
+        foreach (var (field, _) in fields.Where(other => other.IsGiven))
+        {
+            errors[field] = [$"This option can't be combined with {option}."];
         }
     }
 

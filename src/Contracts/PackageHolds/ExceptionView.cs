@@ -29,6 +29,10 @@ public sealed record ExceptionView(
     /// <summary>True when its update was rolled back, whatever its reason says.</summary>
     public bool UpdateRolledBack { get; init; }
 
+    /// <summary>True when its update was undone by reverting packages or images, without a snapshot.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool UpdateReverted { get; init; }
+
     /// <summary>What the request that this answers has not done, such as that it changed nothing; absent otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Notice { get; init; }
@@ -42,5 +46,6 @@ public sealed record ExceptionView(
             Versions = one.Versions,
             Summary = HoldWords.Of(one),
             UpdateRolledBack = PackageExceptions.FindCause(one) is HoldCause.RolledBack,
+            UpdateReverted = one.IsOfRevert,
         };
 }

@@ -264,6 +264,10 @@ public sealed record PatchRequest(string? AgentId = null, [property: Required] s
         {
             errors["protection.never_restart"] = ["These services are set for all, a group or a guest: PUT /api/protections/{scope}."];
         }
+        else if (Protection is { BlockBadVersions: not null })
+        {
+            errors["protection.block_bad_versions"] = ["This is set for all, a group or a guest: PUT /api/protections/{scope}."];
+        }
         else if (Protection?.Problem() is var (field, cure))
         {
             errors[$"protection.{field}"] = [cure];

@@ -3,6 +3,7 @@ using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
@@ -226,7 +227,11 @@ public sealed record PatchView : PatchOptions
         var found = operation is { Findings: { Error: null } whole, Work: not WorkKind.ServiceRestart } ? whole : null;
         var (dryRun, isUndone) = (operation.Mode is PatchMode.DryRun, operation.Evidence is { RolledBack: true });
         var changed = operation.Mode is PatchMode.Apply ? operation.Findings?.Packages.OfType<PackageChange>().ToArray() : null;
-        string?[] said = [operation.Warning, Unprotected(operation), ServiceRestarts.NotDone(operation), ApplicationRun.Warning(operation)];
+        string?[] said =
+        [
+            operation.Warning, Unprotected(operation), ServiceRestarts.NotDone(operation), ApplicationRun.Warning(operation),
+            Isolations.AreExpectedAfter(operation) ? Isolations.Downtime : null,
+        ];
         string[] more = [.. said.OfType<string>()];
         var lasting = isUndone ? null : operation.Findings; // a rollback restarts the guest, and takes the new files away
         var oldServices = operation.Findings?.ServicesToRestart;

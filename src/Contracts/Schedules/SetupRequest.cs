@@ -12,6 +12,9 @@ public sealed record SetupRequest : IAudited
     /// <summary>Whether the guests' security updates are installed every night.</summary>
     public bool? NightlySecurity { get; init; }
 
+    /// <summary>Whether Debian's security fixes are installed on the nodes every night.</summary>
+    public bool? NodeSecurity { get; init; }
+
     /// <summary>Whether guests that still use outdated libraries are rebooted after their weekly update.</summary>
     public bool? RebootGuests { get; init; }
 

@@ -35,7 +35,7 @@ internal sealed class CampaignWatch(NannyServer server, IAnsiConsole console, st
         if (ended.Status is CampaignStatus.Halted)
         {
             console.WriteLine(Safe.Line(ended.Reason));
-            if (ended.Harm is { } harm)
+            if (ended.Harm is { } harm && ended.Order is { DebianSecurity: false, RemoveKernel: null })
             {
                 console.WriteLine(Safe.Line($"To revert the update, if reverts were turned on before it: nannyctl revert {harm.Node}"));
             }

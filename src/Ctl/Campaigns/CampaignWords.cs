@@ -29,6 +29,7 @@ internal static class CampaignWords
         NodeStep.Patch => "update node",
         NodeStep.CephFlagsOn or NodeStep.MaintenanceOn or NodeStep.Drain => "drain",
         NodeStep.Reboot or NodeStep.Back => "reboot",
+        NodeStep.RemoveKernel => "remove kernel",
         NodeStep.CephRestart => "restart Ceph",
         NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome => "guests return",
         NodeStep.Settle => "verify",

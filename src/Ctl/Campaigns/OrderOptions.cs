@@ -32,6 +32,10 @@ internal sealed class OrderOptions : BodyOptions
             nameof(CampaignRequest.RestartCeph));
         Flag("--remove-old-kernels", "Remove the kernels that apt no longer needs and that are older than the running one.", true,
             nameof(CampaignRequest.RemoveOldKernels));
+        Flag("--remove-bad-kernels", "Remove and hold a new kernel that can't be configured, or that fails its trial boot.", true,
+            nameof(CampaignRequest.RemoveBadKernels));
+        Flag("--debian-security", "Install only Debian's security fixes, without a reboot. One node gets them a day ahead.", true,
+            nameof(CampaignRequest.DebianSecurity));
         Text("--on-failure", "When a node fails: stop (default), or skip-node.", "WHAT", nameof(CampaignRequest.OnFailure));
         Text("--without-quorum", "A node without which the rest would lose quorum: stop (default), or patch-only.", "WHAT",
             nameof(CampaignRequest.WithoutQuorum));

@@ -60,13 +60,18 @@ internal sealed class PlanView
         {
             Add(0, "Nothing is installed or rebooted. Each node is drained, and then it waits for you.");
         }
-        else if (plan.Order.Guests is GuestsFirst.None)
+        else if (plan.Order is { Guests: GuestsFirst.None, RemoveKernel: null, DebianSecurity: false })
         {
             Add(0, "Guests are not updated, only nodes. To update them too, add --guests all.", Color.Yellow);
         }
         else if (plan.Order.Guests is GuestsFirst.Tagged)
         {
             Add(0, $"Only guests with the tag {plan.Order.GuestTag} are updated. For all, use --guests all.");
+        }
+
+        if (plan.KernelRevert is { } revert)
+        {
+            Add(0, revert);
         }
 
         if (plan.KernelSeriesNote is { } series)

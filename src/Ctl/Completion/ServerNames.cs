@@ -16,7 +16,8 @@ namespace NannyOrleans.Ctl.Completion;
 /// </summary>
 internal static class ServerNames
 {
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
+    // This includes the program's first request, which takes seconds on a busy machine. A server that is down refuses at once.
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(10);
 
     public static IEnumerable<CompletionItem> Machines(CompletionContext context) =>
         Ask<GuestRow>(context, "api/agents", machine => [machine.Text(row => row.Name) ?? HostnameOf(machine.As<HostRow>())]);

@@ -76,7 +76,7 @@ internal sealed class StatusRow(
     // A check clears the installation's failure, but the machine keeps failing its health checks.
     private static string? GetFailureCode(Machine machine) =>
         machine.Row.InstallFailure?.Code
-        ?? (machine.Row.UpdateFailure is { Code: JobCode.ProbeFailed or JobCode.WorseAfterRun } unhealthy ? unhealthy.Code : null);
+        ?? (JobCode.IsUnhealthy(machine.Row.UpdateFailure?.Code) ? machine.Row.UpdateFailure!.Code : null);
 
     private IEnumerable<string> ListFailures(Func<string?, bool> isWanted) =>
         troubled.Where(machine => isWanted(GetFailureCode(machine))).Select(machine => machine.Name);

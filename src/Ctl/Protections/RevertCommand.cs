@@ -22,7 +22,7 @@ internal static class RevertCommand
 
     private static readonly Option<bool> Force = new("--force")
     {
-        Description = "Revert even if the update may have migrated data, which the old version may not be able to use.",
+        Description = "Revert even if the update may have migrated data, or if a named package is risky to revert on a node.",
         Arity = ArgumentArity.Zero,
     };
 
@@ -74,6 +74,11 @@ internal static class RevertCommand
             return;
         }
 
+        if (repairs.Value.Isolation is { } isolation)
+        {
+            listing.Say(isolation.Text);
+        }
+
         foreach (var step in repairs.Value.Steps)
         {
             listing.Say($"{Wording.Capital(step.Step)}: {step.Text}");
@@ -111,7 +116,13 @@ internal static class RevertCommand
             throw new CtlFailure($"{ExplainNoMatch(repairs, wanted, packages)} To see what can be reverted: nannyctl revert {name} --list");
         }
 
-        var chosen = update.Packages.Where(package => packages is [] || packages.Contains(package.Name)).ToArray();
+        var chosen = update.Packages.Where(package => packages is [] ? package.Risk is null : packages.Contains(package.Name)).ToArray();
+        foreach (var risky in update.Packages.Where(package => packages is [] && package.Risk is not null).GroupBy(package => package.Risk))
+        {
+            var names = Wording.FirstOf([.. risky.Select(package => package.Name)], MostNamed);
+            await Console.Error.WriteLineAsync(Safe.Line($"Left out, unless you name them and use --force: {names}. {risky.Key}"));
+        }
+
         await Console.Error.WriteLineAsync("These packages are reverted and held, together with any that must match their versions:");
         var lines = Wording.FirstOf([.. chosen.Select(package => Safe.Line(Describe(package)))], MostNamed, "\n");
         await Console.Error.WriteLineAsync(lines);

@@ -19,6 +19,8 @@ internal static class SetupCommand
             true, nameof(SetupRequest.RebootGuests));
         fields.Flag("--no-nightly-security", "Install security updates only with the weekly update.",
             false, nameof(SetupRequest.NightlySecurity));
+        fields.Flag("--no-node-security", "Install Debian's security fixes on nodes only with their monthly upgrade.",
+            false, nameof(SetupRequest.NodeSecurity));
         fields.Flag("--no-schedules", "Only protect the updates that you start yourself.", false, nameof(SetupRequest.Schedules));
         fields.Flag("--dry-run", "Show what would be set up, and change nothing.", true, nameof(SetupRequest.DryRun));
         const string Description = "Apply the recommended setup for automatic updates. Your own schedules and protection are kept.";

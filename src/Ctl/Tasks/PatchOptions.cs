@@ -67,6 +67,12 @@ internal sealed class PatchOptions
         Arity = ArgumentArity.Zero,
     };
 
+    private readonly Option<bool> noIsolate = new("--no-isolate")
+    {
+        Description = "Update applications live this once, even if the guest's protection isolates it.",
+        Arity = ArgumentArity.Zero,
+    };
+
     private readonly Option<string?> protect = new("--protect")
     {
         Description = "Instead of the guest's own protection: none, snapshot, backup or snapshot-or-backup.",
@@ -96,6 +102,7 @@ internal sealed class PatchOptions
         command.Options.Add(autoremove);
         command.Options.Add(startStopped);
         command.Options.Add(protect);
+        command.Options.Add(noIsolate);
         command.Options.Add(source);
         command.Options.Add(rehearse);
         command.Options.Add(pauseHa);
@@ -142,6 +149,11 @@ internal sealed class PatchOptions
         if (parsed.GetValue(protect) is { } method)
         {
             check[request => request.Protection!.Method] = method; // as it was typed: the server names the methods
+        }
+
+        if (parsed.GetValue(noIsolate))
+        {
+            check[request => request.Protection!.Isolate] = false;
         }
 
         return check;

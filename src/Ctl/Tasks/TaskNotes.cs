@@ -51,6 +51,18 @@ internal static class TaskNotes
             yield return $"Your changed configuration files were kept. Compare them with their new versions: {files}.";
         }
 
+        if (task.View.Evidence?.Isolation?.Obstacle is { } obstacle)
+        {
+            yield return $"It was not isolated, because {obstacle}.";
+        }
+
+        if (task.View.Evidence?.Isolation?.Blocked is not null && JobCode.IsUndone(task.Why))
+        {
+            var source = task.Source is null ? null : $" --source {task.Source}";
+            yield return $"To update it once without isolation, run `nannyctl release NAME --on {task.Name}` and then "
+                + $"`nannyctl install {task.Name}{source} --no-isolate`.";
+        }
+
         foreach (var volume in task.View.Evidence?.RemovedBackups ?? [])
         {
             yield return $"Removed the older backup {volume}.";

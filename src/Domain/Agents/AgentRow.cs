@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.Verdicts;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Agents;
 
@@ -131,6 +132,10 @@ public abstract record AgentRow
 
     /// <summary>Why the last look or update failed; null when it did not.</summary>
     public Refusal? UpdateFailure { get; init; }
+
+    /// <summary>True while its ledger says that a service is down.</summary>
+    [JsonIgnore]
+    public bool IsDown => UpdateStatus is not null && JobCode.IsDown(UpdateFailure?.Code);
 
     /// <summary>Why the last installation failed; absent when it did not. What is pending may be known all the same.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -20,6 +20,26 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
     /// <summary>Its cluster, or machine outside Proxmox VE; null when it is about the server.</summary>
     public ClusterId? Cluster { get; init; }
 
+    /// <summary>The name of the cluster that its text begins with; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ClusterName { get; init; }
+
+    /// <summary>Its text without the cluster, schedule, list of machines and holds. Older alerts and the server's own have none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Cause { get; init; }
+
+    /// <summary>For an alert that lists machines: the names of up to 25. Null for other alerts.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? MachineNames { get; init; }
+
+    /// <summary>For a rollback or revert: how many packages, images or patterns are held because of it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int HeldCount { get; init; }
+
+    /// <summary>Replaces the usual <see cref="Cure"/> of its code; null when that fits.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Advice { get; init; }
+
     /// <summary>The node whose reports show it; null for none.</summary>
     public NodeName? Node { get; init; }
 
@@ -91,19 +111,27 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
 
     /// <summary>True when a machine may be down, so that its notification does not wait for a report.</summary>
     [JsonIgnore]
-    public bool IsOutage => Code is JobCode.ProbeFailed or JobCode.WorseAfterRun or JobCode.WorseAfterRestart or "rollback-failed"
+    public bool IsOutage => JobCode.IsDown(Code) || Code is JobCode.WorseAfterRestart or "rollback-failed"
         or "revert-failed" or "service-failed" or "unhealthy" or "command-after-failed"
-        || StillFails
+        || StillFails // earlier releases stored this outage with the code of its rollback
         || (Kind is "task-failed" && Code is JobCode.Timeout or JobCode.CommandFailed or "interrupted");
 
     /// <summary>What to do about it.</summary>
-    public string Cure => this switch
+    public string Cure => StoredAlerts.AddFields(this) switch
     {
+        { Advice: { } advice } => advice,
         { Code: null } => AlertKind.Of(Kind).Cure,
-        _ when UndoneAlerts.HoldsUpgrade(this) => UpgradeRepairs.TryAgain,
-        _ when UndoneAlerts.HasHolds(this) => "Nothing has to be done. A held update is tried again when a newer version appears.",
+        { HeldCount: > 0 } => "Nothing has to be done. A held update is tried again when a newer version appears.",
         { Code: JobCode.RolledBack } => "Find the cause. Then install the update again.",
-        _ => FailureAdvice.Of(Code).Cure,
+        { Code: { } code } => FailureAdvice.Of(code).Cure,
+    };
+
+    /// <summary>Makes the text its cause, and puts the cluster's name in front unless that is null.</summary>
+    internal Alert AddClusterName(string? name) => this with
+    {
+        ClusterName = name,
+        Cause = Text,
+        Text = name is null ? Text : $"{name}: {Text}",
     };
 }
 

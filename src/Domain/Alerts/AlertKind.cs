@@ -24,6 +24,9 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
     /// <summary>The kind of a vulnerability that is known to be exploited and has a fix.</summary>
     public const string Exploited = "exploited";
 
+    /// <summary>The kind of a node whose next boot would start a kernel that is incomplete, held or known to be bad.</summary>
+    public const string NextBoot = "next-boot";
+
     /// <summary>All kinds, by the names that rules and mutes use.</summary>
     public static readonly IReadOnlyDictionary<string, AlertKind> All = new Dictionary<string, AlertKind>
     {
@@ -162,6 +165,11 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         {
             Begins = "when an update of packages, images or applications has failed, was rolled back, or has left its machine unhealthy.",
             Ends = "when what failed is installed, or you accept the machine. An update that was rolled back stays open while its packages are held.",
+        },
+        [NextBoot] = new("Nodes would boot a bad kernel", "Don't reboot the node. Remove that kernel with: nannyctl revert-kernel NODE.")
+        {
+            Begins = "at once when the default kernel of a node's boot loader is incomplete. It also begins when that kernel is held or "
+                + "has failed a trial boot, unless it is running or you have pinned it.",
         },
         ["task-failed"] = new("Tasks failed", "Read the output of the task.", IsEvent: true)
         {

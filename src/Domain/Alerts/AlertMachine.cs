@@ -119,14 +119,29 @@ public static class AlertMachine
             latest = latest with { EndedAt = null, Returns = alert.Returns + 1 };
         }
 
-        var isNewOutage = found.StillFails && !alert.StillFails;
+        var isNewOutage = found.IsOutage && !alert.IsOutage;
         var announced = HasGrown(alert, found) || isNewOutage ? null : alert.Announced;
-        latest = latest with { Subjects = SubjectsAfter(alert, found), StillFails = found.StillFails };
-
-        // Another list with the same numbers would make it another record, to be stored at each search.
-        var cves = (found.Cves ?? []).SequenceEqual(alert.Cves ?? []) ? alert.Cves : found.Cves;
-        return latest with { Severity = found.Severity, Text = found.Text, Count = found.Count, Cves = cves, Announced = announced };
+        return latest with
+        {
+            Severity = found.Severity,
+            Code = found.Code,
+            Text = found.Text,
+            ClusterName = found.ClusterName,
+            Cause = found.Cause,
+            MachineNames = KeepIfEqual(alert.MachineNames, found.MachineNames),
+            HeldCount = found.HeldCount,
+            Advice = found.Advice,
+            StillFails = found.StillFails,
+            Count = found.Count,
+            Cves = KeepIfEqual(alert.Cves, found.Cves),
+            Subjects = SubjectsAfter(alert, found),
+            Announced = announced,
+        };
     }
+
+    // Another list with the same items would make it another record, to be stored at each search.
+    private static IReadOnlyList<string>? KeepIfEqual(IReadOnlyList<string>? known, IReadOnlyList<string>? found) =>
+        (found ?? []).SequenceEqual(known ?? []) ? known : found;
 
     // A hole seems closed between its installation and the report of old code. A second try has a part of its first try's packages.
     private static IReadOnlyList<string>? SubjectsAfter(Alert alert, Alert found)
@@ -137,7 +152,7 @@ public static class AlertMachine
             subjects = Subjects(subjects.Concat(alert.Subjects ?? [])) ?? subjects;
         }
 
-        return (subjects ?? []).SequenceEqual(alert.Subjects ?? []) ? alert.Subjects : subjects;
+        return KeepIfEqual(alert.Subjects, subjects);
     }
 
     private static Alert NotFound(Alert alert, AlertFindings findings, DateTimeOffset now)

@@ -54,6 +54,7 @@ public static class DownloadAlerts
         var level = download.Failures.All(failed => FailureAdvice.Passes(failed.Failure.Code)) ? AlertLevel.Info : AlertLevel.Warning;
         return new(Kind, level, $"{Kind}/{owner}", text, $"/operations?batch={download.Batch}")
         {
+            Cause = text,
             AfterMinutes = download.Waiting > 0 ? GatherMinutes : 0,
         };
     }

@@ -65,6 +65,13 @@ public sealed record FailedTask(
             return null;
         }
 
+        // So are these, and only that alert knows whether anything is down and what happens next.
+        var needsOwnAdvice = ended.Evidence?.Failed.AreOnlyReloads() is true || ended.Evidence?.Repair?.IsPostponed is true;
+        if (isInstallation && (ended.Evidence?.IsCleared() is true || (failure.Code is JobCode.ProbeFailed && needsOwnAdvice)))
+        {
+            return null;
+        }
+
         // So is one that an automatic repair could not help. A revert that was refused has changed nothing.
         var isFailedRepair = ended.Origin is OperationOrigin.Automatic && failure.Code is not JobCode.Reverted;
         if (ended.Work is WorkKind.Revert && (isFailedRepair || failure.Code is JobCode.NotRevertible))
@@ -82,9 +89,6 @@ public sealed record FailedTask(
         return new(ended.Id.Value, ended.Cluster, ended.Target, source, failure.Code, failure.Message, ended.ReportedAt ?? now)
         {
             Undone = JobCode.IsUndone(failure.Code) ? VersionsOf(ended) : null,
-
-            // A guest that fails other checks after its rollback is marked as down, which has its own alert.
-            StillFails = ended.Evidence?.IsCleared() is true,
         };
     }
 

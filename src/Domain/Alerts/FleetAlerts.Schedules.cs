@@ -108,6 +108,7 @@ public sealed partial class FleetAlerts
         return alert with
         {
             Text = $"{alert.Text} {what}".TrimEnd('.'),
+            Cause = $"{alert.Cause} {what}".TrimEnd('.'),
             Page = $"/agents/{machine.Id}",
             Machine = machine.Id,
             Groups = machine.Groups,

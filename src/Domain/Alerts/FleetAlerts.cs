@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Dependencies;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
@@ -32,11 +33,16 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     // After a repair by hand, the list of updates is old until the check that follows has ended.
     private const int OverdueMinutes = 15;
 
+    private const int MostNames = 25;
+
     /// <summary>How long alerts and digests wait for an unread node: without its guests' groups, rules and mutes miss them.</summary>
     public static readonly TimeSpan WaitForUnread = TimeSpan.FromMinutes(2);
 
     /// <summary>Whether a node's stored report is not read yet, as after a start of the server. Its guests are missing then.</summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>The watched updates whose automatic repair is running or waiting.</summary>
+    public IReadOnlyList<JobId> ComingRepairs { get; init; } = [];
 
     /// <summary>The machines by id.</summary>
     public IReadOnlyDictionary<string, RosterMachine> Machines =>
@@ -85,7 +91,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     {
         AlertKind.PatchFailed when !Machines.ContainsKey(alert.Machine!) => IsPartial,
         AlertKind.PatchFailed when Machines[alert.Machine!].IsIgnored => false,
-        AlertKind.PatchFailed when alert.Code is JobCode.ProbeFailed or JobCode.WorseAfterRun => IsStillWorse(alert),
+        AlertKind.PatchFailed when JobCode.IsUnhealthy(alert.Code) => IsStillWorse(alert),
         AlertKind.PatchFailed => !IsWellAgain(alert),
         "overdue" or "unchecked" when IsPartial => true,
         NumberClaims.Code => IsPartial,
@@ -94,6 +100,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         "node-offline" or "quorum" or "approval" or "campaign-halted" or "overdue" or AlertKind.SearchFailed => false,
         AlertKind.LongPause => false,
         ProtectionAlerts.Kind => IsPartial,
+        AlertKind.NextBoot => IsPartial || cluster.Nodes.Any(node => node.Name == alert.Node && node.Host?.Boot?.Unknown is not null),
         "ceph" or "ha-disarmed" or "ha-manager" or "ha-service" => cluster.Overview.ReportedBy is null,
         "disk" or "storage-health" when IsOfUnknownStorage(alert) => true,
         "storage-health" when IsOfPoolThatIsNotOnline(alert) => true,
@@ -199,8 +206,42 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
                 if (summary.Watch is { Problem: { } problem } care)
                 {
                     var text = problem + NameDependents(machine);
-                    yield return OfFailure(new(care.Update.Value, cluster.Id, machine, summary.Source, care.Code, text, care.Since));
+                    var task = new FailedTask(care.Update.Value, cluster.Id, machine, summary.Source, care.Code, text, care.Since);
+                    var node = cluster.Id.IsMachine ? null : cluster.Nodes.FirstOrDefault(member => member.Agent?.Value == machine);
+                    var advice = UnhealthyAdvice.Find(care, node?.Name.ToString(), ComingRepairs.Contains(care.Update));
+                    yield return OfFailure(task with { StillFails = care.IsCleared }) with { Advice = advice };
                 }
+            }
+        }
+    }
+
+    /// <summary>The nodes whose next boot would start a kernel that is incomplete, held or known to be bad.</summary>
+    /// <param name="holds">The cluster's holds.</param>
+    /// <param name="rules">The groups, which may hold packages too.</param>
+    /// <param name="campaigns">The cluster's campaigns that have not ended. One may be removing that kernel.</param>
+    /// <param name="now">The server's clock.</param>
+    public IEnumerable<Alert> OfNextBoots(
+        IReadOnlyList<ExceptionRecord> holds, GroupRules rules, IEnumerable<CampaignState> campaigns, DateTimeOffset now)
+    {
+        var reverting = campaigns.Where(campaign => campaign is { Status: CampaignStatus.Running, Order.RemoveKernel: not null })
+            .SelectMany(campaign => campaign.Nodes).Where(node => !node.Step.IsEnd()).Select(node => node.Node).ToHashSet();
+        foreach (var node in cluster.Nodes.Where(node => !reverting.Contains(node.Name)))
+        {
+            if (node.Host is not { Boot: { } boot } host || HostOf(node.Name) is not { IsIgnored: false } machine)
+            {
+                continue;
+            }
+
+            var own = holds.Where(hold => !hold.IsExpired(now) && hold.AppliesTo(new(cluster.Id, null, node.Name)));
+            var problem = new NextBoot(node.Name, boot, host.KernelRunning).FindProblem(
+                [.. own.Select(hold => hold.ToApplied()), .. rules.Holds(machine.Groups)],
+                cluster.Nodes.Select(other => (other.Name, other.Host?.FailedKernel)));
+            if (problem is not null)
+            {
+                var text = $"{node.Name} must not be rebooted. {problem.Text}";
+                var alert = On(node.Name, Of(AlertKind.NextBoot, AlertLevel.Error, $"{node.Name}/{problem.Kernel}", text));
+                var page = problem.IsRemovable ? NextBoot.PageOfRemoval(cluster.Id.Value, node.Name.Value, problem.Kernel) : alert.Page;
+                yield return alert with { Advice = problem.Fix, Page = page };
             }
         }
     }
@@ -209,12 +250,16 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     public Alert OfFailure(FailedTask task)
     {
         var machine = Machines.GetValueOrDefault(task.Machine);
-        var text = FailureAdvice.Line(machine?.Name ?? task.Machine, new(task.Code, Digests.Shorten(task.Message)));
+        var isNode = !cluster.Id.IsMachine && cluster.Nodes.Any(node => node.Agent?.Value == task.Machine);
+        var text = FailureAdvice.Line(machine?.Name ?? task.Machine, new(task.Code, Digests.Shorten(task.Message)), isNode);
+
+        // A failed reload that becomes an outage stays the same alert, or it would be announced as resolved.
+        var code = task.Code is JobCode.ReloadFailed ? JobCode.ProbeFailed : task.Code;
         var alert = task.Source switch
         {
             null => Of("task-failed", AlertLevel.Error, task.Operation, text),
-            SourceName.Packages => Of(AlertKind.PatchFailed, AlertLevel.Error, $"{task.Machine}/{task.Code}", text),
-            _ => Of(AlertKind.PatchFailed, AlertLevel.Error, $"{task.Machine}/{task.Code}/{task.Source}", $"{text} ({task.Source})"),
+            SourceName.Packages => Of(AlertKind.PatchFailed, AlertLevel.Error, $"{task.Machine}/{code}", text),
+            _ => Of(AlertKind.PatchFailed, AlertLevel.Error, $"{task.Machine}/{code}/{task.Source}", $"{text} ({task.Source})"),
         };
         return alert with
         {
@@ -424,6 +469,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
             {
                 Key = $"{alert.Key}/{alike.Key}",
                 Text = $"{alert.Text} on {Wording.FirstOf(names, 5)}",
+                MachineNames = names.Take(MostNames).ToArray(),
                 Page = $"/compliance?cluster={cluster.Id}",
                 Groups = alike.First().Groups,
                 Count = alert.Kind is "unchecked" ? null : names.Length,
@@ -456,7 +502,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     private Alert Of(string kind, AlertLevel level, string about, string text)
     {
         var key = $"{kind}/{cluster.Id}/{Message.Line(about, 200)}";
-        var wholeText = cluster.Id.IsMachine ? text : $"{cluster.Name}: {text}";
-        return new(kind, level, key, wholeText, $"/clusters/{cluster.Id}") { Cluster = cluster.Id };
+        var alert = new Alert(kind, level, key, text, $"/clusters/{cluster.Id}") { Cluster = cluster.Id };
+        return alert.AddClusterName(cluster.Id.IsMachine ? null : cluster.Name);
     }
 }

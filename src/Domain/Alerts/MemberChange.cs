@@ -92,12 +92,12 @@ public sealed record MemberChange(RosterMachine Machine, string Group, bool HasJ
         var isOne = alike.Length is 1;
         var text = isOne ? first.Text : $"{names} have {first.Deed}";
         var page = isOne ? $"/agents/{first.Machine.Id}" : $"/clusters/{roster.Cluster}";
-        return new(Kind, AlertLevel.Warning, key, roster.Name is null ? text : $"{roster.Name}: {text}", page)
+        return new Alert(Kind, AlertLevel.Warning, key, text, page)
         {
             Cluster = roster.Cluster,
             Machine = isOne ? first.Machine.Id : null,
             Groups = [.. alike.SelectMany(change => change.Machine.Groups).Union([first.Group])],
-        };
+        }.AddClusterName(roster.Name);
     }
 
     private static int NumberOf(string? key) => key is null ? 0 : int.Parse(key.Split('/')[^2], CultureInfo.InvariantCulture);

@@ -26,14 +26,13 @@ public static class ProtectionAlerts
                 continue;
             }
 
-            var text = $"{member.Guest.ClusterName}: {gap.Message}";
-            yield return new(Kind, AlertLevel.Warning, $"{Kind}/{cluster}/{gap.Id}", text, $"/agents/{gap.Id}")
+            yield return new Alert(Kind, AlertLevel.Warning, $"{Kind}/{cluster}/{gap.Id}", gap.Message, $"/agents/{gap.Id}")
             {
                 Cluster = cluster,
                 Machine = gap.Id,
                 Groups = member.Groups,
                 AfterMinutes = AfterMinutes,
-            };
+            }.AddClusterName(member.Guest.ClusterName);
         }
     }
 }

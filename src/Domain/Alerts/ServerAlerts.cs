@@ -123,6 +123,12 @@ public static class ServerAlerts
             return OfRun("schedule-missed", AlertLevel.Warning, "did not run: the calendar of a freeze is not known");
         }
 
+        // The next night makes up for it, and fixes that keep waiting become overdue. A failed installation has its own alert.
+        if (schedule.InstallsDebianFixes && run is { Succeeded: 0, Reason: null or { Code: "missed" or NightlyNodeRuns.PlanPending } })
+        {
+            return null;
+        }
+
         // What a freeze or a pause holds back waits for the next window, unless there is none.
         var isOnce = OneTime.Parse(schedule.When) is not null;
         if (run is { Reason.Code: not ("frozen" or "paused" or "rejected") } || (isOnce && run is { Reason.Code: "frozen" or "paused" }))
@@ -249,6 +255,7 @@ public static class ServerAlerts
     private static Alert OfSchedule(Schedule schedule, string kind, AlertLevel level, string about, string text) =>
         new(kind, level, $"{kind}/{about}", $"Schedule {schedule.Name} {text}", $"/schedules/{Uri.EscapeDataString(schedule.Name)}")
         {
+            Cause = text,
             Cluster = schedule.Clusters is [var only] ? only : null,
             Groups = schedule.Groups,
         };

@@ -102,13 +102,13 @@ public sealed class SnapshotAlerts(ClusterView cluster, IReadOnlyDictionary<stri
     private Alert Of(string kind, AlertLevel level, NodeView node, GuestView guest, string about, string text)
     {
         var key = $"{kind}/{cluster.Id}/{guest.Vmid}/{Message.Line(about, 200)}";
-        var wholeText = $"{cluster.Name}: {guest.Name} ({guest.Vmid}) on {node.Name}: {Message.Line(text, 1000)}";
-        return new(kind, level, key, wholeText, $"/agents/{guest.Id}")
+        var cause = $"{guest.Name} ({guest.Vmid}) on {node.Name}: {Message.Line(text, 1000)}";
+        return new Alert(kind, level, key, cause, $"/agents/{guest.Id}")
         {
             Cluster = cluster.Id,
             Node = node.Name,
             Machine = guest.Id,
             Groups = machines.GetValueOrDefault(guest.Id)?.Groups ?? [],
-        };
+        }.AddClusterName(cluster.Name);
     }
 }

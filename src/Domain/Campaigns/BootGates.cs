@@ -1,3 +1,5 @@
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Campaigns;
@@ -32,7 +34,7 @@ internal static class BootGates
         return storage.Health is not (null or "ONLINE") && !isAccepted;
     }
 
-    /// <summary>What a plan says of pools that stop no restart: a person has accepted them, or nobody has looked at them.</summary>
+    /// <summary>What a plan says about things that stop no reboot: pinned kernels, and pools that are accepted or unchecked.</summary>
     public static IEnumerable<string> Notes(CampaignOrder order, ClusterPicture picture)
     {
         foreach (var node in picture.Nodes)
@@ -40,6 +42,16 @@ internal static class BootGates
             foreach (var pool in Damaged(node).Where(pool => order.Allows(AcceptedWarnings.Pool(pool.Key))))
             {
                 yield return $"{Describe(node, pool)} You have accepted that.";
+            }
+
+            if (node.Boot?.FindKernelAbovePin() is { } newer && order.RemoveKernel is null)
+            {
+                yield return $"Kernel {node.Boot.OwnersPin} is pinned on {node.Node}, so {newer} and later kernel fixes are not booted.";
+            }
+            else if (node.FailedKernel is { } failed && order.RemoveKernel is null)
+            {
+                yield return $"Kernel {failed} has failed on {node.Node}, so a pin keeps it from booting. "
+                    + $"To remove it and the pin: {NextBoot.DescribeRemoval(node.Node, failed)}";
             }
 
             var hasZfs = node.Storages?.Any(storage => storage is { Type: "zfspool", Health: not null }) is true;
@@ -51,25 +63,57 @@ internal static class BootGates
         }
     }
 
-    // A person who drains a node may be doing so to repair just this.
-    private static IEnumerable<GateResult> OfKernel(CampaignOrder order, NodePicture? seen, ClusterPicture picture)
+    // A user who drains a node or reverts its kernel may be doing so to repair just this.
+    private static GateResult[] OfKernel(CampaignOrder order, NodePicture? seen, ClusterPicture picture)
     {
-        if (seen is null || order.ByHand || order.Allows(Kernel) || FindKernelProblem(seen, picture) is not { } problem)
+        if (order.RemoveKernel is not null)
+        {
+            return KernelReverts.BeforeReboot(order, seen);
+        }
+
+        if (seen is null || order.ByHand || order.Allows(Kernel))
         {
             return [];
         }
 
-        return [Wait(Kernel, $"{seen.Node} may not work after a reboot. {problem.TrimEnd('.')}. {order.HowToAccept([Kernel])}")];
+        var accept = order.HowToAccept([Kernel]);
+        if (FindBootProblem(order, seen, picture) is { } wrong)
+        {
+            return [new(Kernel, GateVerdict.Never, $"{seen.Node} is not rebooted. {wrong.Text} {wrong.Fix}. {accept}".TrimEnd())];
+        }
+
+        return FindKernelProblem(seen, picture) is { } problem
+            ? [Wait(Kernel, $"{seen.Node} may not work after a reboot. {problem.TrimEnd('.')}. {accept}")]
+            : [];
+    }
+
+    private static BootProblem? FindBootProblem(CampaignOrder order, NodePicture seen, ClusterPicture picture)
+    {
+        var skipped = new PackageExceptionApplied(string.Empty, [.. order.Exclusions.Where(name => name is KernelHolds.NewSeries)], null);
+
+        // The agent moves our own pin to a newer kernel when it reboots.
+        return seen.Boot is { } boot ? Find(boot) ?? Find(boot with { Kernel = seen.KernelNewest }) : null;
+
+        BootProblem? Find(BootSeen next) => new NextBoot(seen.Node, next, seen.KernelRunning)
+            .FindProblem([skipped, .. seen.Holds], picture.Nodes.Select(node => (node.Node, node.FailedKernel)));
     }
 
     private static string? FindKernelProblem(NodePicture seen, ClusterPicture picture)
     {
-        if (seen.HasUnfinishedPackages is true)
+        if (seen.Boot?.Unknown is { } unknown)
         {
-            return "It has unfinished packages. Run: dpkg --configure -a";
+            return $"It is not known which kernel it would boot: {unknown}";
         }
 
-        var isNew = seen.KernelNewest is not null && seen.KernelNewest != seen.KernelRunning;
+        if (seen.HasUnfinishedPackages is true)
+        {
+            return seen.Boot?.Kernels is [.., { IsComplete: false } last] && last.Release != seen.KernelRunning
+                ? $"Kernel {last.Release} could not be installed. Remove it: {NextBoot.DescribeRemoval(seen.Node, last.Release)}"
+                : "It has unfinished packages. Run: dpkg --configure -a";
+        }
+
+        // An older agent doesn't read its boot loader.
+        var isNew = seen is { Boot: null, KernelNewest: not null } && seen.KernelNewest != seen.KernelRunning;
         if (isNew && picture.Nodes.FirstOrDefault(node => node.FailedKernel == seen.KernelNewest && node.Node != seen.Node) is { } other)
         {
             return $"It would boot kernel {seen.KernelNewest}, which has failed on {other.Node}. Pin its running kernel";

@@ -29,6 +29,9 @@ public static class CampaignJobs
         var (job, says) = work.Kind switch
         {
             NodeWork.RemoveSnapshots => Removal(work, order, picture, seconds),
+            NodeWork.RemoveKernel => (
+                new RemoveKernel(work.Job, order.Limits.PatchSeconds, node.BadKernel!) { IsAutomatic = order.RemoveKernel is null },
+                $"Removal of kernel {node.BadKernel}"),
             NodeWork.Reboot => (OwnReboots.CreateJob(campaign, work, picture), "Restart"),
             _ => Job(work, campaign, seconds, throughHa: move?.ThroughHa is true),
         };
@@ -93,6 +96,9 @@ public static class CampaignJobs
             ChangedNothing = operation.Findings is { Packages: [], Removed: [] },
         },
 
+        // So is the rest of an update whose kernel could not be installed, and was removed again.
+        _ when operation is { Evidence.FailedKernel: not null, Failure.Code: JobCode.Reverted } => new(true, operation.Failure.Message),
+
         // The reboot itself is done. What follows from the checks is decided when the node has reported.
         _ when operation is { Work: WorkKind.Restart, Failure: { Code: JobCode.WorseAfterRestart } worse } => new(true, worse.Message)
         {
@@ -109,7 +115,7 @@ public static class CampaignJobs
                 || (operation.Failure?.Code is RestartGates.NotReady && !isOnWayHome),
             TooLate = operation.Failure?.Code is JobCode.TooLate,
             ChangedNothing = (operation.Kind is OperationKind.Patch && ComesBeforeInstalling(operation.Failure?.Code))
-                || HasRunNoCommand(operation),
+                || HasRunNoCommand(operation) || operation.Failure?.Code is JobCode.Reverted,
             WrongKernel = operation.Failure?.Code is JobCode.WrongKernel,
             HasFailedChecks = operation.Failure?.Code is JobCode.ProbeFailed,
             StayedUp = operation.Failure?.Code is JobCode.ShutdownFailed or JobCode.NoFallback,

@@ -23,6 +23,11 @@ public static class CampaignMachine
             return campaign;
         }
 
+        if (KernelReverts.TakeOver(campaign, plan, now) is { } takenOver)
+        {
+            return takenOver;
+        }
+
         if (!campaign.IsOver)
         {
             var state = campaign.Status is CampaignStatus.Halted ? "has halted. Resume or end it first" : "is under way";
@@ -164,7 +169,7 @@ public static class CampaignMachine
     public static CampaignState Look(CampaignState campaign, ClusterPicture picture, DateTimeOffset now, Func<JobId> next) => campaign switch
     {
         { IsOver: true } or { Status: CampaignStatus.Halted } => campaign,
-        _ => Step(Counted(campaign, picture, now), picture, now, next),
+        _ => ReviewHalt(Step(Counted(campaign, picture, now), picture, now, next), picture, now),
     };
 
     /// <summary>
@@ -180,10 +185,20 @@ public static class CampaignMachine
 
         var due = node.Work.Where(work => work.End is null && picture.Groups?.HoldsBack(work, node) is not true)
             .Where(work => ReleaseMoves.Allows(picture, work) && !(now < work.NotBefore)).ToArray();
-        return due is [] || IsPuttingBack(node.Step) ? due
-            : campaign.Status is CampaignStatus.Aborting ? []
-            : (node.Step is NodeStep.PatchGuests or NodeStep.Patch ? Gates.BeforePatch(campaign, node.Node, picture, now) : Gates.BeforeTakeDown(campaign, node.Node, picture, now)).Hold() ? due
-            : [];
+        if (due is [] || IsPuttingBack(node.Step))
+        {
+            return due;
+        }
+
+        if (campaign.Status is CampaignStatus.Aborting)
+        {
+            return [];
+        }
+
+        var gates = node.Step is NodeStep.PatchGuests or NodeStep.Patch or NodeStep.RemoveKernel
+            ? Gates.BeforePatch(campaign, node.Node, picture, now)
+            : Gates.BeforeTakeDown(campaign, node.Node, picture, now);
+        return gates.Hold() ? due : Array.FindAll(due, work => Arrivals.IsRecall(node, work));
     }
 
     /// <summary>What a person's abort ends: whatever is under way and puts nothing back. A package manager that is told to stop does so where it can.</summary>
@@ -211,7 +226,7 @@ public static class CampaignMachine
 
     internal static TimeSpan Limit(CampaignOrder order, NodeStep step) => TimeSpan.FromSeconds(step switch
     {
-        NodeStep.PatchGuests or NodeStep.Patch => order.Limits.PatchSeconds,
+        NodeStep.PatchGuests or NodeStep.Patch or NodeStep.RemoveKernel => order.Limits.PatchSeconds,
         NodeStep.CephRestart => order.Limits.PatchSeconds, // Proxmox VE may restart all OSDs of the node in one task
         NodeStep.Drain or NodeStep.GuestsHome => order.Limits.DrainSeconds,
         NodeStep.Back when order.ByHand => order.Limits.GateSeconds, // the person has restarted it already
@@ -228,6 +243,9 @@ public static class CampaignMachine
         NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome => NodeStep.Back,
         var step => step,
     };
+
+    private static CampaignState ReviewHalt(CampaignState campaign, ClusterPicture picture, DateTimeOffset now) =>
+        StrandedGuests.NameInHalt(DebianFixes.EndInsteadOfHalt(campaign, now), picture, now);
 
     private static CampaignState Step(CampaignState campaign, ClusterPicture picture, DateTimeOffset now, Func<JobId> next) => campaign switch
     {

@@ -50,6 +50,14 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RestartCeph { get; init; }
 
+    /// <summary>The kernel that is removed, together with all newer ones, instead of an update; null for an update.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? RemoveKernel { get; init; }
+
+    /// <summary>Whether <see cref="Plans"/> cover newer versions too, unless those add a removal, a kernel series or a reboot.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AcceptNewerVersions { get; init; }
+
     /// <summary>What happens when a node fails.</summary>
     public FailurePolicy OnFailure { get; init; }
 
@@ -120,7 +128,12 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
 /// <param name="Node">The node.</param>
 /// <param name="StartBy">The last moment to begin it.</param>
 /// <param name="IsFirst">True when the last run left it out.</param>
-public sealed record ScheduledNode(NodeName Node, DateTimeOffset StartBy, bool IsFirst);
+public sealed record ScheduledNode(NodeName Node, DateTimeOffset StartBy, bool IsFirst)
+{
+    /// <summary>True when the approved plan has said that it will or may reboot.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRebootExpected { get; init; }
+}
 
 /// <summary>How long steps may take, in seconds.</summary>
 public sealed record StepLimits

@@ -27,13 +27,17 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<NodeName>? WatchOnly { get; init; }
 
-    /// <summary>What a person should know of the storage although it stops nothing; absent when there is nothing.</summary>
+    /// <summary>Notes on storage and pinned kernels that stop nothing; absent when there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? StorageNotes { get; init; }
 
     /// <summary>Names a new kernel series and says how it is introduced; absent when the update brings none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? KernelSeriesNote { get; init; }
+
+    /// <summary>Says which kernel each node goes back to, and which ones are removed; absent for an update.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? KernelRevert { get; init; }
 
     /// <summary>The plan with the forecasts of its nodes.</summary>
     public CampaignPlan WithForecasts(IReadOnlyList<NodePlan> nodes, ClusterPicture picture) =>
@@ -51,6 +55,7 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
             order = order with { Reboot = RebootPolicy.Never, Guests = GuestsFirst.None };
         }
 
+        order = order.RemoveKernel is null ? order : KernelReverts.Resolve(order, picture);
         var count = QuorumCount.Of(picture, now);
         var known = picture.Nodes.Select(node => node.Node).ToHashSet();
         if (order.Nodes is { } asked && (asked.Distinct().Count() != asked.Count || asked.Count is 0))
@@ -87,6 +92,13 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
             }
         }
 
+        wanted = order.DebianSecurity ? DebianFixes.PutLeaderLast(order, wanted) : wanted;
+        var reverted = order.RemoveKernel is null ? [] : wanted;
+        if (reverted.Select(node => KernelReverts.Refuse(order, node, picture.Find(node))).OfType<Refusal>().FirstOrDefault() is { } unfit)
+        {
+            return new(order, [], count.Value?.View(), unfit);
+        }
+
         var nodes = wanted.Select(node => NodePlan.Of(order, node, picture, count, now)).ToArray();
         string[] notes = order.Mode is PatchMode.DryRun
             ? []
@@ -97,6 +109,9 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
             MixedReleases = ReleaseMoves.Describe(picture),
             WatchOnly = watching is [] || order.Nodes is not null ? null : watching,
             StorageNotes = notes is [] ? null : notes,
+            KernelRevert = reverted is []
+                ? null
+                : string.Join(' ', reverted.Select(node => KernelReverts.Describe(order, picture.Find(node)))),
         };
 
         CampaignPlan Refused(string code, string message) => new(order, [], count.Value?.View(), new(code, message));
@@ -140,7 +155,7 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
     private static bool KeepsQuorum(NodePlan node, Outcome<QuorumCount> count) => count.Value?.CouldSurviveLossOf(node.Node) is true;
 
     private static bool IsSure(CampaignOrder order, NodePlan node, GateResult gate) =>
-        order.Reboot is RebootPolicy.Always || order.ByHand || gate.Name is CephGates.ReleaseGate
+        order.Reboot is RebootPolicy.Always || order.ByHand || order.RemoveKernel is not null || gate.Name is CephGates.ReleaseGate
             || (order.Reboot is RebootPolicy.IfNeeded && node.RebootRequired is true && StopsEachRestart(node, gate));
 
     // A node that needs only the restart of Ceph's daemons is not emptied, unless its update brings more.
@@ -232,7 +247,7 @@ public sealed record NodePlan(
         {
             Targets = GuestMoves.Targets(node, moves ?? [], picture, now),
             PinnedBySnapshots = pinned is [] ? null : pinned,
-            FallbackKernel = takeDown && !order.ByHand ? seen?.KernelRunning : null,
+            FallbackKernel = takeDown && order is { ByHand: false, RemoveKernel: null } ? seen?.KernelRunning : null,
             NeedsOnlyCeph = seen is { NeedsOnlyCeph: true } && CephSteps.AgentsKnowDaemons(picture),
             RebootReason = seen is { RebootRequired: true } ? seen.RebootReason : null,
         };

@@ -51,7 +51,10 @@ public static class CampaignReports
             NodeStep.Settle => now + Pace < node.Deadline ? null : Pace,
             NodeStep.Ready when node.RestartedDaemons is not null => Awaiting, // Ceph recovers from each restart within seconds
             NodeStep.Pending or NodeStep.Preflight or NodeStep.Ready or NodeStep.LastLook => Pace,
+            NodeStep.RemoveKernel when node.Work is [] => Pace,
             NodeStep.Reboot when node.RunsOwnReboot && CampaignSteps.IsBusy(node) => Pace,
+            NodeStep.Drain when node.Work.Any(work => work.End is { Succeeded: false }) => Awaiting, // its guest may be down
+            NodeStep.Drain when CampaignSteps.IsBusy(node) && node.Guests?.Count > 1 => Pace,
             _ when CampaignSteps.IsBusy(node) => due ? Pace : null,
             NodeStep.CephRestart => Awaiting,
             NodeStep.Assess or NodeStep.MaintenanceOn or NodeStep.Drain or NodeStep.Reboot or NodeStep.Back or NodeStep.MaintenanceOff or NodeStep.GuestsHome => Awaiting,

@@ -132,6 +132,14 @@ public sealed record NodeProgress(NodeName Node, NodeStep Step)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? MissedKernel { get; init; }
 
+    /// <summary>True when its reboot goes into a newer <see cref="Kernel"/> than it ran before.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasNewKernel { get; init; }
+
+    /// <summary>The kernel to remove once its guests are back; null for none, and once it is removed.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? BadKernel { get; init; }
+
     /// <summary>Whether its patch found nothing to change, and no guest was patched before it: there is nothing to settle from.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Unchanged { get; init; }
@@ -249,6 +257,10 @@ public sealed record WorkEnd(bool Succeeded, string? Detail)
     /// <summary>Whether Proxmox VE has refused a migration for a lock, such as that of a running replication.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasLocked { get; init; }
+
+    /// <summary>Whether an update was left out because it would now do more than was approved.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUnapproved { get; init; }
 }
 
 /// <summary>What is asked for.</summary>
@@ -302,6 +314,10 @@ public enum NodeWork
     /// <summary>Restart a daemon of Ceph.</summary>
     [JsonStringEnumMemberName("restart-ceph")]
     RestartCeph,
+
+    /// <summary>Remove a bad kernel.</summary>
+    [JsonStringEnumMemberName("remove-kernel")]
+    RemoveKernel,
 }
 
 /// <summary>What becomes of a guest that ran on a node when it was to be drained.</summary>
@@ -321,6 +337,10 @@ public sealed record GuestMove(Vmid Vmid, GuestType Type, string Name, GuestWay 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRefusedAtHome { get; init; }
 
+    /// <summary>True while it is brought back during the drain, because it has not started on its target.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRecalled { get; init; }
+
     /// <inheritdoc cref="GuestSeen.StartupOrder"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? StartupOrder { get; init; }
@@ -337,7 +357,8 @@ public sealed record GuestMove(Vmid Vmid, GuestType Type, string Name, GuestWay 
     public IReadOnlyList<NodeName>? Barred { get; init; }
 
     /// <summary>
-    /// Since when it is down on the node from which HA is to move it, by the server's clock; null while it runs, and when it has left.
+    /// Since when it is known to be down during the drain, by the server's clock: on its own node if HA is to move it, and otherwise on its
+    /// target. Null while it runs.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? DownSince { get; init; }
@@ -488,6 +509,10 @@ public enum NodeStep
     /// <summary>Its guests come home.</summary>
     [JsonStringEnumMemberName("guests-home")]
     GuestsHome,
+
+    /// <summary>A bad kernel is removed.</summary>
+    [JsonStringEnumMemberName("remove-kernel")]
+    RemoveKernel,
 
     /// <summary>It is left alone for a while.</summary>
     [JsonStringEnumMemberName("settle")]

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
@@ -16,10 +17,15 @@ internal static partial class CampaignSteps
             _ when OutOfTime(campaign, node, now) is { } note => LeaveForNextTime(campaign, node with { Note = note }, now),
             NodeStep.Pending when campaign.Order!.ByHand => BeginByHand(campaign, node, picture, now),
             NodeStep.Pending => campaign.Go(node with { Agent = seen?.Agent }, NodeStep.Preflight, $"Checking {node.Node}.", now),
+            NodeStep.Preflight when campaign.Order!.RemoveKernel is not null => AtGates(
+                campaign, node, Gates.BeforePatch(campaign, node.Node, picture, now), now,
+                () => KernelReverts.Begin(campaign, node, seen, now)),
             NodeStep.Preflight or NodeStep.PatchGuests
                 when GuestProbes.BeforeInstallation(campaign, node, picture, now, next) is { } checking => checking,
             NodeStep.Preflight => AtGates(campaign, node, Gates.BeforePatch(campaign, node.Node, picture, now), now, () => AfterPreflight(campaign, node, now, next)),
             NodeStep.PatchGuests => AfterWork(campaign, node, now, () => Patch(TellLeftOut(campaign, node, now), node, now, next)),
+            NodeStep.Patch when node.Work is [{ End: { IsUnapproved: true } end }] =>
+                campaign.Go(node with { Note = end.Detail }, NodeStep.Skipped, end.Detail!, now),
             NodeStep.Patch when HarmHalts.AfterInstallation(campaign, node, now) is { } halted => halted,
             NodeStep.Patch => AfterWork(campaign, node, now, () => Patched(TellLeftOut(campaign, node, now), node, now)),
             NodeStep.Assess => Assess(campaign, node, seen, picture, now),
@@ -78,6 +84,7 @@ internal static partial class CampaignSteps
                 FlagsOff(campaign.Tell(node.Node, $"Retrying: {failure}", now), node with { Anew = node.Anew + 1 }, picture, now, next),
             NodeStep.CephFlagsOff => AfterWork(campaign, node, now, () => Homecoming.Begin(campaign.WithoutFlag(), node, now)),
             NodeStep.GuestsHome => Homecoming.Look(campaign, node, picture, now, next),
+            NodeStep.RemoveKernel => KernelReverts.Remove(campaign, node, picture, now, next),
             NodeStep.Settle when campaign.Probing?.HaltsFor is not null => GuestProbes.Halt(campaign, node, now),
             NodeStep.Settle when now < node.Deadline => campaign,
             NodeStep.Settle when GuestProbes.AreAwaited(campaign) => GuestProbes.Await(campaign, node, now),
@@ -153,7 +160,9 @@ internal static partial class CampaignSteps
         return campaign.Go(node with { Failed = true }, NodeStep.Back, text, now);
     }
 
-    private static CampaignState AtGates(CampaignState campaign, NodeProgress node, IReadOnlyList<GateResult> gates, DateTimeOffset now, Func<CampaignState> pass)
+    /// <summary>Goes on once conditions hold, and otherwise waits for them until the step's deadline.</summary>
+    public static CampaignState AtGates(
+        CampaignState campaign, NodeProgress node, IReadOnlyList<GateResult> gates, DateTimeOffset now, Func<CampaignState> pass)
     {
         if (gates.Hold())
         {
@@ -224,6 +233,7 @@ internal static partial class CampaignSteps
         NodeStep.PatchGuests => "The update of its guests",
         NodeStep.Patch => "Its update",
         NodeStep.Reboot => "Its reboot",
+        NodeStep.RemoveKernel => "The removal of its kernel",
         NodeStep.CephRestart => "The restart of its daemon of Ceph",
         NodeStep.Drain or NodeStep.GuestsHome => "The migration of its guests",
         NodeStep.CephFlagsOn or NodeStep.CephFlagsOff => "The change of Ceph's noout flag",
@@ -301,7 +311,9 @@ internal static partial class CampaignSteps
         node = node with
         {
             BootId = node.BootId ?? seen.BootId,
-            Kernel = node.Kernel ?? seen.KernelNewest,
+            Kernel = KernelReverts.FindPrevious(campaign.Order!, seen) ?? node.Kernel ?? seen.KernelNewest,
+            HasNewKernel = campaign.Order!.RemoveKernel is null && seen is { KernelNewest: { } newest, KernelRunning: { } running }
+                && DebianVersion.Order.Compare(newest, running) > 0,
             TriesKernelSeries = KernelSeries.GoesFirst(campaign, seen, picture),
         };
         return Ask(campaign, node, NodeStep.Reboot, [new(next(), NodeWork.Reboot, node.Node)], $"Rebooting {node.Node}.", now);
@@ -330,7 +342,8 @@ internal static partial class CampaignSteps
             return campaign.Go(node, NodeStep.Ready, $"The daemons of Ceph on {node.Node} are up.", now);
         }
 
-        return PutBack(campaign, WithReasonLeft(WithKernel(node, seen), seen), picture, $"{node.Node} is back.", now, next);
+        node = KernelReverts.MarkFailedTrial(campaign.Order!, WithKernel(node, seen), seen);
+        return PutBack(campaign, WithReasonLeft(node, seen), picture, $"{node.Node} is back.", now, next);
     }
 
     // No guest stays down for a disk that does not start, as long as Ceph serves its data. Without noout, Ceph would move that data.
@@ -373,6 +386,12 @@ internal static partial class CampaignSteps
     public static CampaignState Restored(CampaignState campaign, NodeProgress node, DateTimeOffset now)
     {
         campaign = GuestProbes.AtTheirEnd(campaign, node, now);
+        if (KernelReverts.IsDue(campaign, node))
+        {
+            var waiting = CampaignMachine.Enter(campaign, node, NodeStep.RemoveKernel, now);
+            return campaign.With(waiting with { Deadline = now + CampaignMachine.Limit(campaign.Order!, NodeStep.Preflight) });
+        }
+
         if (!node.Halts || campaign.Status is CampaignStatus.Aborting)
         {
             return Settle(campaign, node, now);
@@ -407,7 +426,7 @@ internal static partial class CampaignSteps
     public static CampaignState Fail(CampaignState campaign, NodeProgress node, string reason, DateTimeOffset now)
     {
         var isLeftOut = campaign.Order!.OnFailure is FailurePolicy.SkipNode
-            && node.Step is not (NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome)
+            && node.Step is not (NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome or NodeStep.RemoveKernel)
             && (node.Step is not NodeStep.Reboot || node.Work.All(work => work.End is { StayedUp: true }));
         return isLeftOut
             ? campaign.With(CampaignMachine.Enter(campaign, node with { Failed = true, Note = reason }, NodeStep.Back, now)).Tell(node.Node,
@@ -502,7 +521,7 @@ internal static partial class CampaignSteps
     // A second restart would not help, and the other nodes need theirs: it is said, and the campaign goes on.
     private static NodeProgress WithReasonLeft(NodeProgress node, NodePicture seen)
     {
-        if (node.Note is not null || seen is not { RebootRequired: true, RebootReason: { } reason })
+        if (node.Note is not null || node.BadKernel is not null || seen is not { RebootRequired: true, RebootReason: { } reason })
         {
             return node;
         }

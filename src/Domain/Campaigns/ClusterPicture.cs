@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
@@ -103,6 +104,18 @@ public sealed record NodePicture
     /// <inheritdoc cref="HostSeen.FailedKernel"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? FailedKernel { get; init; }
+
+    /// <inheritdoc cref="HostSeen.Boot"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BootSeen? Boot { get; init; }
+
+    /// <inheritdoc cref="TakeDownSeen.UnfitKernels"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? UnfitKernels { get; init; }
+
+    /// <summary>Its holds. They are only read while its next boot would start another kernel.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<PackageExceptionApplied> Holds { get; init; } = [];
 
     /// <summary>Whether it needs a reboot, and why or why that is not known.</summary>
     public bool? RebootRequired { get; init; }

@@ -15,14 +15,12 @@ public static class ClusterPictures
     /// <param name="pace">How often a campaign has its nodes report, where that is more often than they would; null without one. A word counts for the present for two of these.</param>
     /// <param name="now">The server's clock.</param>
     /// <param name="server">The guest that this server runs in; null when in none.</param>
-    public static ClusterPicture Of(ClusterIndex index, TimeSpan? pace, DateTimeOffset now, Vmid? server = null) => new(
-    [
-        .. index.Stored.Nodes.Select(member => Node(index, member, pace, now, server))
-        .OrderBy(node => node.Node.Value, StringComparer.Ordinal),
-    ])
+    public static ClusterPicture Of(ClusterIndex index, TimeSpan? pace, DateTimeOffset now, Vmid? server = null)
     {
-        Disputed = index.Stored.Disputed,
-    };
+        var bridges = new MissingBridges(ListInterfaces(index));
+        var nodes = index.Stored.Nodes.Select(member => Node(index, member, bridges, pace, now, server));
+        return new([.. nodes.OrderBy(node => node.Node.Value, StringComparer.Ordinal)]) { Disputed = index.Stored.Disputed };
+    }
 
     /// <summary>The guest which has one of these hardware addresses; null when none has.</summary>
     /// <param name="index">What is known.</param>
@@ -31,7 +29,22 @@ public static class ClusterPictures
         .Where(guest => guest is { Fate: GuestFate.Present, Seen.Status: not GuestStatus.Stopped }) // a restored copy has them too
         .FirstOrDefault(guest => guest.Seen.Networks?.Any(network => network.Mac is { } mac && macs.Contains(mac)) is true);
 
-    private static NodePicture Node(ClusterIndex index, Member member, TimeSpan? pace, DateTimeOffset now, Vmid? server)
+    private static Dictionary<NodeName, IReadOnlyList<string>> ListInterfaces(ClusterIndex index)
+    {
+        var all = new Dictionary<NodeName, IReadOnlyList<string>>();
+        foreach (var member in index.Stored.Nodes)
+        {
+            if (index.Known.GetValueOrDefault(member.Node)?.Inventory?.Report?.Host?.Interfaces is { } names)
+            {
+                all[member.Node] = names;
+            }
+        }
+
+        return all;
+    }
+
+    private static NodePicture Node(
+        ClusterIndex index, Member member, MissingBridges bridges, TimeSpan? pace, DateTimeOffset now, Vmid? server)
     {
         var known = index.Known.GetValueOrDefault(member.Node) ?? NodeKnown.Nothing;
         var release = PveReleases.MajorOf(known.Inventory?.Report?.PveVersion);
@@ -71,6 +84,8 @@ public static class ClusterPictures
             KernelPinnedOnce = report.Host?.KernelPinnedOnce,
             KernelProblem = report.Host?.KernelProblem,
             FailedKernel = report.Host?.FailedKernel,
+            Boot = report.Host?.Boot,
+            UnfitKernels = report.TakeDown?.UnfitKernels,
             RebootRequired = report.Host?.RebootRequired,
             RebootReason = report.Host?.RebootReason,
             PendingUpdates = UpdateStatuses.PendingOn(report.Host, inventory.Patches),
@@ -91,7 +106,7 @@ public static class ClusterPictures
             AgentVersion = report.AgentVersion,
             // The last list is kept when a newer one could not be made: it is not of now.
             Guests = inventory.GuestsAt == inventory.ReceivedAt
-                ? [.. (report.Guests ?? []).Select(guest => Guest(index, guest, routes.GetValueOrDefault(guest.Vmid), server))]
+                ? [.. (report.Guests ?? []).Select(guest => Guest(index, guest, FindRoute(guest), server))]
                 : null,
             Storages = report.Storages,
             AnswersTakeDown = Capability.Has(report, Capability.TakeDown),
@@ -106,6 +121,8 @@ public static class ClusterPictures
             Drain = report.Host?.Drain,
             Watch = inventory.Updates.Watch,
         };
+
+        GuestRoute? FindRoute(GuestSeen guest) => bridges.AddTo(routes.GetValueOrDefault(guest.Vmid), guest, member.Node);
     }
 
     // The cluster's ceph.conf is on all its nodes, Ceph itself perhaps not. An agent of the first release takes Proxmox VE's word for that,

@@ -76,13 +76,18 @@ internal static class Draining
         bool WasAsked(GuestMove move) => node.Work.Any(work => work.Vmid == move.Vmid);
     }
 
-    /// <summary>Looks whether all guests have left, and deals with those that did not go where they were to.</summary>
+    /// <summary>Checks that all guests have left and are running, and deals with those that did not go where they were to.</summary>
     public static CampaignState Look(
         CampaignState campaign, NodeProgress node, NodePicture? seen, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {
         if (GuestWaves.RetryLocked(campaign, node, now, next) is { } retried)
         {
             return retried;
+        }
+
+        if (Arrivals.Look(campaign, node, picture, now, next) is { } recalling)
+        {
+            return recalling;
         }
 
         // A guest that is still locked when the time is over fails the node, rather than being shut down.
@@ -93,7 +98,8 @@ internal static class Draining
 
         return AfterWork(campaign, node, now, () =>
         {
-            var reason = Remaining(node, seen, now, move => IsToLeave(node, move)) ?? RemainingHa(node, picture, now);
+            var reason = Remaining(node, seen, now, move => IsToLeave(node, move)) ?? RemainingHa(node, picture, now)
+                ?? Arrivals.FindMissing(node, picture, now);
             return reason is null ? Drained(campaign, node, picture, now)
                 : Watched(node, seen, now) is var watched && !ReferenceEquals(watched, node) ? campaign.With(watched)
                 : TriedInVain(campaign, node, seen, now) is { } vain ? Fail(campaign, node, vain, now)
@@ -129,22 +135,15 @@ internal static class Draining
         var places = new List<string>();
         foreach (var move in node.Guests!)
         {
-            if (move.Failure is null)
+            var at = picture.Nodes.FirstOrDefault(other => HasListed(node, other, now) && Find(other, move)?.Status is GuestStatus.Running);
+            var placed = move with { Failure = null, DownSince = move.Way is GuestWay.Ha ? move.DownSince : null };
+            if (move.Failure is not null && at is not null && at.Node != node.Node)
             {
-                moves.Add(move);
-                continue;
-            }
-
-            var at = picture.Nodes.FirstOrDefault(other => HasListed(node, other, now) && Find(other, move) is not null);
-            var status = Find(at, move)?.Status;
-            places.Add(MoveWords.AfterWayOut(move, node.Node, at?.Node, status));
-            var placed = move with { Failure = null };
-            if (move.Way is GuestWay.ShutDown && at?.Node != node.Node)
-            {
-                placed = placed with { Reason = $"It has left {node.Node}, although its migration ended with an error: {move.Failure}" };
-                if (status is GuestStatus.Running)
+                places.Add($"{move.Vmid} {move.Name} runs on {at.Node}.");
+                if (move.Way is GuestWay.ShutDown)
                 {
-                    placed = placed with { Way = GuestWay.Migrate, Target = at!.Node };
+                    var reason = $"It has left {node.Node}, although its migration ended with an error: {move.Failure}";
+                    placed = placed with { Way = GuestWay.Migrate, Target = at.Node, Reason = reason };
                 }
             }
 
@@ -163,7 +162,7 @@ internal static class Draining
     }
 
     private static bool IsToLeave(NodeProgress node, GuestMove move) =>
-        move.Way is GuestWay.Migrate or GuestWay.ShutDown && !OwnReboots.Stops(node, move);
+        move.Way is GuestWay.Migrate or GuestWay.ShutDown && !move.IsRecalled && !OwnReboots.Stops(node, move);
 
     private static NodeWork Kind(GuestMove move) => move.Way is GuestWay.Migrate ? NodeWork.MoveGuest : NodeWork.StopGuest;
 
@@ -243,7 +242,8 @@ internal static class Draining
     private static string? TriedInVain(CampaignState campaign, NodeProgress node, NodePicture? seen, DateTimeOffset now)
     {
         var most = CampaignMachine.Limit(campaign.Order!, NodeStep.MaintenanceOn);
-        if (node.Guests!.FirstOrDefault(move => now - move.DownSince >= most && Find(seen, move) is { Lock: null }) is not { } stuck)
+        var ofHa = node.Guests!.Where(move => move.Way is GuestWay.Ha);
+        if (ofHa.FirstOrDefault(move => now - move.DownSince >= most && Find(seen, move) is { Lock: null }) is not { } stuck)
         {
             return null;
         }
@@ -256,20 +256,21 @@ internal static class Draining
     // The node itself when nothing has changed.
     private static NodeProgress Watched(NodeProgress node, NodePicture? seen, DateTimeOffset now)
     {
-        if (!HasListed(node, seen, now) || node.Guests!.All(move => IsDown(move) == move.DownSince is not null))
+        if (!HasListed(node, seen, now) || !node.Guests!.Any(HasChanged))
         {
             return node;
         }
 
         return node with
         {
-            Guests = [.. node.Guests!.Select(move => move with { DownSince = IsDown(move) ? move.DownSince ?? seen!.At : null })],
+            Guests = [.. node.Guests!.Select(move => HasChanged(move) ? move with { DownSince = IsDown(move) ? seen!.At : null } : move)],
         };
+
+        bool HasChanged(GuestMove move) => move.Way is GuestWay.Ha && IsDown(move) != move.DownSince is not null;
 
         // Whoever has HA keep it stopped wants it down.
         bool IsDown(GuestMove move) =>
-            move.Way is GuestWay.Ha
-                && Find(seen, move) is { Status: GuestStatus.Stopped, HaManaged: true, HaState: not ("stopped" or "request_stop") };
+            Find(seen, move) is { Status: GuestStatus.Stopped, HaManaged: true, HaState: not ("stopped" or "request_stop") };
     }
 
     private static GuestPicture? Find(NodePicture? seen, GuestMove move) => seen?.Guests?.FirstOrDefault(guest => guest.Vmid == move.Vmid);

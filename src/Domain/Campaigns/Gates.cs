@@ -41,6 +41,13 @@ public static class Gates
     internal static IReadOnlyList<GateResult> BeforeTakeDown(CampaignState campaign, NodeName node, ClusterPicture picture, Outcome<QuorumCount> count, DateTimeOffset now) =>
         Of(campaign, node, picture, count, now, takesDown: true);
 
+    /// <summary>Before a user reverts packages on a node of a cluster, because Proxmox's packages restart HA's services.</summary>
+    public static IReadOnlyList<GateResult> BeforeRevert(CampaignState campaign, NodeName node, ClusterPicture picture, DateTimeOffset now)
+    {
+        var count = QuorumCount.Of(picture, now);
+        return picture.Nodes.Count > 1 ? [Quorum(picture, count, now), Nodes(picture, count, now), Ha(campaign, node, picture, now)] : [];
+    }
+
     /// <summary>While a node that is back is left alone: the cluster is whole and stays so.</summary>
     public static IReadOnlyList<GateResult> Settled(CampaignState campaign, NodeName node, ClusterPicture picture, DateTimeOffset now)
     {
@@ -110,7 +117,7 @@ public static class Gates
                 gates.Add(HandOverGates.Packages(seen, node));
             }
         }
-        else if (!takesDown)
+        else if (!takesDown && order.RemoveKernel is null && campaign.Current?.BadKernel is null)
         {
             gates.AddRange([Space(seen, node), .. BootGates.BeforeInstallation(order, seen), Repositories(order, seen, node)]);
         }

@@ -70,6 +70,11 @@ public static class GuestProbes
             campaign = campaign.Tell(probing.Node, $"The health checks of {Named(well)} pass as before.", now);
         }
 
+        foreach (var probe in probes.Where(probe => probe.Task?.Warning is not null && !probing.IsRepeat))
+        {
+            campaign = campaign.Tell(probing.Node, $"{Named([probe.Guest])}: {probe.Task!.Warning!.TrimEnd('.')}.", now);
+        }
+
         var worse = probes.Where(probe => probe.IsWorse).ToArray();
         campaign = worse is [] ? campaign : WithWorse(campaign, worse, now);
         return HaltForUnknown(campaign, probes);
@@ -99,7 +104,10 @@ public static class GuestProbes
         var isNext = node.Step is NodeStep.Preflight
             ? campaign.Order!.Guests is GuestsFirst.None
             : node.Work.All(work => work.End is { Succeeded: true });
-        if (!isNext || campaign.Order!.Mode is not PatchMode.Apply || !OwnReboots.AreUsed(campaign, picture.Find(node.Node)))
+
+        // Debian's fixes change nothing that a running guest uses.
+        var mayHarmGuests = campaign.Order is { Mode: PatchMode.Apply, DebianSecurity: false };
+        if (!isNext || !mayHarmGuests || !OwnReboots.AreUsed(campaign, picture.Find(node.Node)))
         {
             return null;
         }

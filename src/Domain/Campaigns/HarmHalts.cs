@@ -103,8 +103,10 @@ public static class HarmHalts
     /// <summary>Tells a user what to do about a halt.</summary>
     internal static string Advise(NodeProgress node)
     {
-        const string OfKernel = " A revert leaves a new kernel in place. To go back, pin the old one with proxmox-boot-tool and reboot.";
-        return $"Fix the cause or revert the update of {node.Node}, then resume.{(node.Rebooted ? OfKernel : null)}";
+        var ofKernel = node is { Rebooted: true, HasNewKernel: true }
+            ? $" To go back to the previous kernel instead: {NextBoot.DescribeRemoval(node.Node, node.Kernel)}"
+            : null;
+        return $"Fix the cause or revert the update of {node.Node}, then resume.{ofKernel}";
     }
 
     /// <summary>Halts for a node that has failed its health checks after its installation; null when it hasn't.</summary>
@@ -116,7 +118,10 @@ public static class HarmHalts
         }
 
         node = node with { HasFailedChecks = true };
-        return Halt(Record(campaign.With(node), node, text), node, $"{text} {Advise(node)}", now);
+
+        // Debian's fixes have been reverted already, so another revert would undo an earlier update.
+        var advice = campaign.Order!.DebianSecurity ? "Fix the cause, then resume." : Advise(node);
+        return Halt(Record(campaign.With(node), node, text), node, $"{text} {advice}", now);
     }
 
     /// <summary>
@@ -158,7 +163,7 @@ public static class HarmHalts
     internal static CampaignState? BeforeReturn(CampaignState campaign, NodeProgress node, NodePicture? seen, DateTimeOffset now)
     {
         // Until then the halt is still to come, and the guests that stayed on the node must be started first.
-        var wasResumed = node is { HasFailedChecks: true, Rebooted: true } && campaign.Harm is null;
+        var wasResumed = node.HasFailedChecks && (node.Rebooted || node.BadKernel is not null) && campaign.Harm is null;
         return wasResumed && seen?.Watch is { Problem: { } problem } ? AwaitRecovery(campaign, node, problem, node.Deadline, now) : null;
     }
 

@@ -26,14 +26,10 @@ internal static class Homecoming
             return GiveUp(campaign, node, unmoved, now);
         }
 
-        // A guest that fails to start must not keep those of a later order down.
-        if (now < node.Deadline && !IsBusy(node) && Undone(node) is not null)
+        if (now < node.Deadline && !IsBusy(node) && Undone(node) is not null
+            && TryTheRest(campaign, node, picture, now, next) is { } trying)
         {
-            Found[] stopped = [.. node.Guests!.Select(move => Find(move, node, picture, now)).Where(guest => guest.At == node.Node)];
-            if (Homeward(node, stopped, next) is { Length: > 0 } starts)
-            {
-                return campaign.With(node with { Work = [.. node.Work, .. starts] });
-            }
+            return trying;
         }
 
         return AfterWork(campaign, node, now, () =>
@@ -59,6 +55,33 @@ internal static class Homecoming
                         campaign, node, $"{missing.Move.Vmid} {missing.Move.Name} ran on {node.Node} before and does not now.", now)
                 : ForHa(campaign, node, awaited, now);
         });
+    }
+
+    // A guest that fails to start must not keep the others down. Those that run elsewhere stay there. Null when all have been tried.
+    private static CampaignState? TryTheRest(
+        CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
+    {
+        var untried = node.Guests!.Select(move => Find(move, node, picture, now))
+            .Where(guest => !guest.IsHas && FindWork(guest, NodeWork.StartGuest) is null).ToArray();
+        var work = untried.Where(guest => guest.Seen?.Status is GuestStatus.Stopped).Select(Rescue).ToArray();
+        if (work is not [])
+        {
+            return campaign.With(node with { Work = [.. node.Work, .. GuestWaves.PickFirstToReturn(node, work)] });
+        }
+
+        var mayStillBeReported = now < node.Since + CampaignMachine.Limit(campaign.Order!, NodeStep.MaintenanceOn);
+        return mayStillBeReported && untried.Any(guest => guest.At is null) ? campaign : null;
+
+        CampaignWork? FindWork(Found guest, NodeWork kind) =>
+            node.Work.FirstOrDefault(one => one.Vmid == guest.Move.Vmid && one.Kind == kind);
+
+        CampaignWork Rescue(Found guest)
+        {
+            var migration = FindWork(guest, NodeWork.MoveGuest);
+            var mayMigrate = migration is null && ReleaseMoves.Against(picture, guest.At!.Value, node.Node) is null;
+            var at = migration?.End!.Succeeded is true ? node.Node : guest.At!.Value;
+            return mayMigrate ? Home(node, guest, next)! : new(next(), NodeWork.StartGuest, at) { Vmid = guest.Move.Vmid };
+        }
     }
 
     // A guest on a newer release stays there, like one whose way home has failed. Null when that is no news for any guest.
@@ -88,14 +111,15 @@ internal static class Homecoming
     // However long it takes while HA is at it: a container has to stop first. One that HA leaves where it is needs a person.
     private static CampaignState ForHa(CampaignState campaign, NodeProgress node, Found[] awaited, DateTimeOffset now)
     {
-        if (now < node.Deadline || awaited.Any(guest => guest.Seen is { IsMovedByHa: true }))
+        var hasGivenUp = awaited.All(guest => guest.Seen?.HaState is "error");
+        if (!hasGivenUp && (now < node.Deadline || awaited.Any(guest => guest.Seen is { IsMovedByHa: true })))
         {
             var home = new GateResult("home", GateVerdict.Wait, $"Waiting for HA to bring {Named(awaited)} home to {node.Node}.");
             return Waiting(campaign, node, [home], now);
         }
 
         var cure = "See what HA says (ha-manager status), or have it migrated (ha-manager migrate).";
-        return AfterDeadline(campaign, node, $"HA has not brought {Named(awaited)} home to {node.Node}. {cure}", now);
+        return Fail(campaign, node, $"HA has not brought {Named(awaited)} home to {node.Node}. {cure}", now);
     }
 
     // A migration that fails may have moved its guest all the same. The step begins anew, so that only later reports say where it is.

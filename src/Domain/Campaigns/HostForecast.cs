@@ -35,12 +35,14 @@ public sealed record HostForecast(
         }
 
         packages = KernelSeries.WithoutSkipped(order, seen, packages);
-        var series = order is { Mode: PatchMode.Apply, ByHand: false } ? KernelSeries.FindNew(seen, packages)?.ToString() : null;
+        var series = order is { Mode: PatchMode.Apply, ByHand: false, RemoveKernel: null, DebianSecurity: false }
+            ? KernelSeries.FindNew(seen, packages)?.ToString()
+            : null;
 
         // The host counts by itself each day, so it may know of more than its last check did.
         var areAllKnown = plan.PendingUpdates <= (pending?.Count ?? 0);
         var listed = areAllKnown ? packages : null;
-        if (order.ByHand)
+        if (order.ByHand || order.RemoveKernel is not null)
         {
             listed = [];
         }
@@ -79,6 +81,11 @@ public sealed record HostForecast(
         if (update.Held is not null || HoldChecks.Covers(order.Exclusions, update.Package))
         {
             return false;
+        }
+
+        if (order.DebianSecurity)
+        {
+            return update.Origin?.Contains("Debian-Security", StringComparison.Ordinal) is true;
         }
 
         // Proxmox marks nothing as being for security, so a host gets its packages with the security updates.

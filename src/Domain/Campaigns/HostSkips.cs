@@ -99,6 +99,11 @@ public static class HostSkips
             return $"Maintenance mode or Ceph's noout flag is still set for it. Remove the cause. {ResumeOrEnd}";
         }
 
+        if (node.Step is NodeStep.RemoveKernel)
+        {
+            return $"Its bad kernel is not removed yet. Remove the cause. {ResumeOrEnd}";
+        }
+
         if (node.Step is NodeStep.Settle)
         {
             return $"Its work is done, but the cluster is not healthy. Remove the cause. {ResumeOrEnd}";

@@ -42,6 +42,8 @@ public static class KernelHalt
             return null;
         }
 
+        var removal = $"To remove that kernel instead: {NextBoot.DescribeRemoval(node.Node, wanted)}";
+
         // An older agent does not say that it has pinned a kernel: the next boot would then bring an older one than was due.
         var isNextOlder = string.CompareOrdinal(CampaignSteps.Sortable(next), CampaignSteps.Sortable(wanted)) < 0;
         if (running == next && (seen.KernelPinnedOnce ?? isNextOlder))
@@ -50,7 +52,7 @@ public static class KernelHalt
                 Pinned,
                 $"{node.Node} runs kernel {running}, which is pinned for its next boot because {wanted ?? "the new one"} did not come up. "
                 + "Remove the pin there: proxmox-boot-tool kernel unpin --next-boot, then proxmox-boot-tool refresh. "
-                + "Then repair the new kernel and reboot the node, or remove that kernel. Then resume. Or end the rolling update.");
+                + $"Then repair the new kernel, reboot the node and resume. {removal}");
         }
 
         if (running != next)
@@ -58,7 +60,7 @@ public static class KernelHalt
             return new(
                 NotMended,
                 $"{node.Node} still runs kernel {running} and not {next}. "
-                + "Reboot the node into that kernel, or remove that kernel. Then resume. Or end the rolling update.");
+                + $"Reboot the node into that kernel and resume. {removal}");
         }
 
         return null;

@@ -22,7 +22,8 @@ internal static class KernelSeries
 
     /// <summary>True when a node is about to be the first with a new series, and other nodes are waiting for their turn.</summary>
     public static bool GoesFirst(CampaignState campaign, NodePicture seen, ClusterPicture picture) =>
-        campaign.Nodes.Any(node => node.Step is NodeStep.Pending) && FindNew(seen, []) is { } series && IsUntried(series, picture);
+        campaign.Order!.RemoveKernel is null && campaign.Nodes.Any(node => node.Step is NodeStep.Pending)
+        && FindNew(seen, []) is { } series && IsUntried(series, picture);
 
     /// <summary>Leaves out the packages that only come with a new series, if the order skips that.</summary>
     public static string[] WithoutSkipped(CampaignOrder order, NodePicture? seen, string[] packages) =>
@@ -47,6 +48,11 @@ internal static class KernelSeries
             text += $" {first.Node} boots it first, and is watched for {minutes} before the next node begins.";
         }
 
-        return $"{text} To stay on the present series and still get its fixes, hold or skip {KernelHolds.NewSeries}.";
+        // A hold only keeps a series from being installed.
+        var seen = picture.Find(first.Node);
+        var advice = seen is { Boot: not null } && KernelHolds.ReadSeries(seen.KernelNewest)?.ToString() == series
+            ? $"remove it with {NextBoot.DescribeRemoval(first.Node, seen.KernelNewest)}"
+            : $"hold or skip {KernelHolds.NewSeries}";
+        return $"{text} To stay on the present series and still get its fixes, {advice}.";
     }
 }

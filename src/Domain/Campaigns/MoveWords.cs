@@ -1,5 +1,4 @@
 using NannyOrleans.Protocol.Ids;
-using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Campaigns;
@@ -59,19 +58,6 @@ internal static class MoveWords
 
         return string.Join(" ", sentences.Concat(Staying(node, moves)));
     }
-
-    /// <summary>Where a guest is whose migration away from its node has failed.</summary>
-    /// <param name="move">The guest.</param>
-    /// <param name="node">Its node.</param>
-    /// <param name="at">The node that has reported it since; null when none has.</param>
-    /// <param name="status">What that node says of it.</param>
-    public static string AfterWayOut(GuestMove move, NodeName node, NodeName? at, GuestStatus? status) => (at, status) switch
-    {
-        (null, _) => $"{Named(move)} has left {node}; no other node has reported it yet.",
-        (_, GuestStatus.Running) => $"{Named(move)} runs on {at}.",
-        (_, GuestStatus.Stopped) => $"{Named(move)} is on {at} and is stopped. It is started after the reboot of {node}.",
-        _ => $"{Named(move)} is on {at}.",
-    };
 
     /// <summary>Where a guest is whose migration back to its node has failed, and why that failed.</summary>
     public static string AfterWayHome(GuestMove move, NodeName home, NodeName at) => at == home

@@ -23,7 +23,11 @@ internal static class OwnReboots
     public static RebootHost CreateJob(CampaignState campaign, CampaignWork work, ClusterPicture picture)
     {
         var (node, limits) = (campaign.Current!, campaign.Order!.Limits);
-        var job = new RebootHost(work.Job, CountJobSeconds(node, limits)) { EndsBoot = node.BootId };
+        var job = new RebootHost(work.Job, CountJobSeconds(node, limits))
+        {
+            EndsBoot = node.BootId,
+            BootsKernel = campaign.Order.RemoveKernel is null ? null : node.Kernel,
+        };
         if (!node.RunsOwnReboot)
         {
             return job;

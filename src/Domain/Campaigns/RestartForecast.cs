@@ -51,6 +51,13 @@ public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<strin
             return new(RestartOutlook.Expected, ["by hand"], "You upgrade and reboot it");
         }
 
+        if (order.RemoveKernel is not null)
+        {
+            return KernelReverts.NeedsReboot(order, seen)
+                ? Said(RestartOutlook.Expected, "Reboot expected", [$"into kernel {KernelReverts.FindPrevious(order, seen)}"])
+                : new(RestartOutlook.None, [], "No reboot");
+        }
+
         if (order.Mode is PatchMode.DryRun || order.Reboot is RebootPolicy.Never)
         {
             return order.MayStopCeph()
@@ -111,8 +118,8 @@ public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<strin
     private static RestartForecast Said(RestartOutlook outlook, string words, IReadOnlyList<string> reasons) =>
         new(outlook, reasons, $"{words} ({string.Join(", ", reasons)})");
 
-    // What the agent takes for a reason once it is installed.
-    private static string? ReasonOf(string package, NodePicture? seen)
+    /// <summary>Says why a package needs a reboot, as the agent would once it is installed; null when it needs none.</summary>
+    internal static string? ReasonOf(string package, NodePicture? seen)
     {
         var name = package.Split(':')[0];
         var mayRunVms = seen?.Guests?.Any(guest => guest is { Type: GuestType.Qemu, Status: not GuestStatus.Stopped }) is not false;

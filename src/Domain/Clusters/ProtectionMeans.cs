@@ -37,6 +37,14 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepsWeeklyPoints { get; init; }
 
+    /// <summary>True when its agent can isolate a guest during the update of an application.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Isolates { get; init; }
+
+    /// <summary>True when its agent can install only Debian's security fixes on the node.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool InstallsDebianFixes { get; init; }
+
     /// <summary>Reads them from an inventory; null without one.</summary>
     public static ProtectionMeans? Of(Inventory? inventory)
     {
@@ -59,6 +67,8 @@ public sealed record ProtectionMeans(bool Protects, bool? RunsCommands, IReadOnl
             Reverts = Capability.Has(inventory, Capability.Reverts),
             ChecksNode = Capability.Has(inventory, Capability.NodeUpdates),
             KeepsWeeklyPoints = Capability.Has(inventory, Capability.NightlyUpdates),
+            Isolates = Capability.Has(inventory, Capability.Isolation),
+            InstallsDebianFixes = Capability.Has(inventory, Capability.DebianSecurity),
         };
     }
 }

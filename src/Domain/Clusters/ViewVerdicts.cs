@@ -181,6 +181,7 @@ public static class ViewVerdicts
             RebootReason = required == host?.RebootRequired ? host?.RebootReason : null,
             IsHost = !isMachine,
             StartedAt = host?.BootedAt,
+            Boot = host?.Boot,
         };
     }
 

@@ -142,7 +142,7 @@ public sealed record Roster(
 
         DateTimeOffset? SinceOf(RosterMachine machine) => machine.Facets?.Restart switch
         {
-            { NeedsWork: true } => known.GetValueOrDefault(machine.Id) ?? now,
+            { NeedsRestart: true } => known.GetValueOrDefault(machine.Id) ?? now,
             { State: FacetState.Unknown } => known.GetValueOrDefault(machine.Id),
             _ => null,
         };

@@ -47,6 +47,12 @@ public sealed class ConnectedGuests
     /// <summary>True for the guest in which this server runs.</summary>
     public bool RunsServer(ConnectedGuest guest) => graphs[guest.Cluster].RunsServer(guest.Guest.Vmid);
 
+    /// <inheritdoc cref="DependencyGraph.FindIsolationObstacle"/>
+    public string? FindIsolationObstacle(string id) =>
+        Find(id) is { } guest && graphs[guest.Cluster].Guests.ContainsKey(guest.Guest.Vmid)
+            ? graphs[guest.Cluster].FindIsolationObstacle(guest.Guest.Vmid)
+            : "it is not known yet which guests depend on it";
+
     /// <summary>Says by guest id what each guest waits for. See <see cref="DependencyOrder.FindWaits"/>.</summary>
     /// <param name="progress">The guests with unfinished work, by guest id.</param>
     /// <param name="followsStartupOrder">False to order by real use alone.</param>

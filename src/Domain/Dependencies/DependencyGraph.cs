@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Health.Isolations;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Dependencies;
@@ -52,6 +53,28 @@ public sealed class DependencyGraph
 
     /// <summary>True for the guest in which this server runs.</summary>
     public bool RunsServer(Vmid guest) => DependencyDiscovery.RunsServer(guests[guest], serverMacs);
+
+    /// <summary>Says why others can't do without a guest for a few minutes; null when nothing is known.</summary>
+    public string? FindIsolationObstacle(Vmid guest)
+    {
+        if (RunsServer(guest))
+        {
+            return IsolationObstacles.Server;
+        }
+
+        foreach (var use in byProvider[guest])
+        {
+            if (use.Reasons.FirstOrDefault(reason => !IsToBackend(reason)) is { } reason)
+            {
+                return $"{guests[use.Dependent].Name} uses it as {(reason.Port is null ? reason.Text : "DNS server")}";
+            }
+        }
+
+        // A guest that connects to the server may be the proxy through which agents reach it.
+        var isOnWayToServer = byDependent[guest].Any(use => RunsServer(use.Provider))
+            || WalkDependents(guest).Any(user => RunsServer(user.Vmid));
+        return isOnWayToServer ? "NannyOrleans may depend on it, or be reached through it" : null;
+    }
 
     // A resolver is also asked over TCP when its answer is long.
     private static bool IsToBackend(DependencyReason reason) => reason is { Kind: DependencyReason.Connection, Port: not 53 };

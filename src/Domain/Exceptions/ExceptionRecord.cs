@@ -35,6 +35,10 @@ public sealed record ExceptionRecord
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HoldCause? Cause { get; init; }
 
+    /// <summary>True when its update was undone by a revert rather than a rollback; false in older data.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfRevert { get; init; }
+
     /// <summary>True when it holds on every node of its target's cluster. Only a check of the target itself releases it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsClusterWide { get; init; }
@@ -53,6 +57,10 @@ public sealed record ExceptionRecord
 
     /// <summary>Whether it does not hold any more.</summary>
     public bool IsExpired(DateTimeOffset now) => ExpiresAt <= now;
+
+    /// <summary>The hold as a task records it.</summary>
+    public PackageExceptionApplied ToApplied() =>
+        new(Id.Value, PackageNames, Reason) { Versions = Versions, IsOfRollback = IsOfRollback, ExpiresAt = ExpiresAt };
 
     /// <summary>Whether it holds on a machine.</summary>
     public bool AppliesTo(ExceptionTarget machine) =>

@@ -12,7 +12,7 @@ public static class HoldWords
 
     /// <summary>The words for a hold, with days in UTC; null for a person's hold.</summary>
     public static string? Of(ExceptionRecord hold) => PackageExceptions.FindCause(hold) is { } cause
-        ? Of(cause is HoldCause.RolledBack, hold.Versions, hold.CreatedAt, hold.ExpiresAt, TimeZoneInfo.Utc)
+        ? Of(cause is HoldCause.RolledBack && !hold.IsOfRevert, hold.Versions, hold.CreatedAt, hold.ExpiresAt, TimeZoneInfo.Utc)
         : null;
 
     /// <summary>Such as <c>Held after the rollback of 29 Dec, until a newer version appears</c>.</summary>

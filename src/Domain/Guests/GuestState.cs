@@ -105,6 +105,10 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? InstalledAt { get; init; }
 
+    /// <summary>Of packages: the last healthy boot; null before the first boot that was checked.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BootHistory? Boots { get; init; }
+
     /// <summary>The last operation that changed any of this; null in data formats 1 and 2.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LedgerMark? Last { get; init; }

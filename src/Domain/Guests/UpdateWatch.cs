@@ -29,6 +29,14 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsAfterRun { get; init; }
 
+    /// <summary>True while only reloads fail, so that nothing is down yet.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsStillServing { get; init; }
+
+    /// <summary>True when the same checks failed after the rollback, so that the update is not the cause.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsCleared { get; init; }
+
     /// <summary>Later work on the machine that is in question together with <see cref="Update"/>; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<JobId>? Joined { get; init; }
@@ -41,9 +49,21 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRepaired { get; init; }
 
-    /// <summary>How many repairs have restarted or reverted something.</summary>
+    /// <summary>How many repairs have seemed to help by restarting or reverting something.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Repairs { get; init; }
+
+    /// <summary>True when the machine has booted in or since <see cref="Update"/>, so that older updates are suspects too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasBooted { get; init; }
+
+    /// <summary>The automatic repairs that have failed or reverted something, oldest first; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RepairAttempt>? Attempts { get; init; }
+
+    /// <summary>True when a repair has ended without fixing the machine.</summary>
+    [JsonIgnore]
+    public bool HasFailedRepair => Attempts?.Any(attempt => attempt.HasFailed) is true;
 
     /// <summary>All work that is in question.</summary>
     [JsonIgnore]
@@ -59,7 +79,18 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
 
     /// <summary>The code of <see cref="Failure"/>.</summary>
     [JsonIgnore]
-    public string Code => IsAfterRun ? JobCode.WorseAfterRun : JobCode.ProbeFailed;
+    public string Code
+    {
+        get
+        {
+            if (IsAfterRun)
+            {
+                return JobCode.WorseAfterRun;
+            }
+
+            return IsStillServing ? JobCode.ReloadFailed : JobCode.ProbeFailed;
+        }
+    }
 
     /// <summary>True when a repair is to start. After a day, the owner has heard of the failure and may be working on it.</summary>
     public bool NeedsRepair(DateTimeOffset now) => IsRepairDue && now - Since < TimeSpan.FromDays(1);
@@ -80,3 +111,9 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
         return new(StillWorse, $"{name} has been unhealthy since update {Update}. Fix it, roll it back, or accept its state on its page.");
     }
 }
+
+/// <summary>An automatic repair of a late failure.</summary>
+/// <param name="Task">Its task, which also names its hold.</param>
+/// <param name="Update">The update that it examined.</param>
+/// <param name="HasFailed">True when the health checks still failed at its end.</param>
+public sealed record RepairAttempt(JobId Task, JobId Update, bool HasFailed);

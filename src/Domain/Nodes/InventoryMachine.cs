@@ -131,8 +131,12 @@ public static class InventoryMachine
         && one.Cluster?.Members.Count == other.Cluster?.Members.Count && one.Host?.RebootRequired == other.Host?.RebootRequired
         && one.Host?.PendingUpdates == other.Host?.PendingUpdates && one.Host?.KernelNewest == other.Host?.KernelNewest
         && one.Host?.OldCode == other.Host?.OldCode && one.Host?.RebootReason == other.Host?.RebootReason
+        && one.Host?.KernelProblem == other.Host?.KernelProblem && Summarize(one.Host?.Boot) == Summarize(other.Host?.Boot)
         && one.Host?.PveContainerVersion == other.Host?.PveContainerVersion
         && one.Problems.SequenceEqual(other.Problems, StringComparer.Ordinal);
+
+    private static (string?, string?, string?, string?) Summarize(BootSeen? boot) =>
+        (boot?.Kernel, boot?.Fault, boot?.Unknown, boot?.OwnersPin);
 
     /// <summary>
     /// A guest whose configuration could not be read just now comes with its number, its state and the problem. What was known of it still

@@ -17,6 +17,10 @@ public static class JobNeeds
         new(Capability.Reverts, "reverts", JobCode.UnsupportedJob, job => job is PatchJob { Revert: not null }),
         new(Capability.NodeUpdates, "a reboot with the shutdown of its guests", JobCode.UnsupportedJob,
             job => job is RebootHost { Plan: not null }),
+        new(Capability.KernelRemoval, "reverting a kernel", JobCode.UnsupportedJob,
+            job => job is RemoveKernel or RebootHost { BootsKernel: not null }),
+        new(Capability.DebianSecurity, "Debian's security fixes alone", JobCode.UnsupportedJob,
+            job => job is PatchHost { DebianSecurity: true }),
         new(Capability.PointRemoval, "the removal of a restore point", JobCode.UnsupportedJob, job => job is RemoveRestorePoints),
         new(Capability.RestartProbes, "health checks around the reboot of a host", JobCode.UnsupportedJob,
             job => job.Protection?.Look is { IsAroundRestart: true }),
@@ -41,6 +45,7 @@ public static class JobNeeds
             job => RepeatsCheck(job, Capability.AnswerProbes)),
         new(Capability.ClientChecks, "this health check", JobCode.UnsupportedJob,
             job => job.Protection?.Look is { IsAfterRun: true } || RepeatsCheck(job, Capability.ClientChecks)),
+        new(Capability.ServiceChecks, "this health check", JobCode.UnsupportedJob, job => RepeatsCheck(job, Capability.ServiceChecks)),
 
         // An update with this option is installed all the same, and says that the services were not restarted.
         new(Capability.ServiceRestarts, "a restart of services", JobCode.UnsupportedJob,

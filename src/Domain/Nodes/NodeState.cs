@@ -87,9 +87,12 @@ public sealed record OutboxEntry(Job Job, OperationRecord Operation, JobOutcome?
         Job = (PatchJob)Job with
         {
             Exclusions = Asked!.Exclusions,
+            HeldVersions = null,
+            BlockedVersions = null,
             Protection = null,
             DownloadsFirst = false,
             SaveDays = null,
+            SaveUntilBootDays = null,
             AllowsCommands = false,
             CommandBefore = null,
             CommandAfter = null,

@@ -90,13 +90,7 @@ public static class PatchEntries
     public static Outcome<OutboxEntry> Merge(
         OutboxEntry entry, IReadOnlyList<ExceptionRecord> own, params IEnumerable<PackageExceptionApplied> ofGroups)
     {
-        List<PackageExceptionApplied> holding =
-            [.. own.Select(hold => new PackageExceptionApplied(hold.Id.Value, hold.PackageNames, hold.Reason)
-            {
-                Versions = hold.Versions,
-                IsOfRollback = hold.IsOfRollback,
-                ExpiresAt = hold.ExpiresAt,
-            }), .. ofGroups];
+        List<PackageExceptionApplied> holding = [.. own.Select(hold => hold.ToApplied()), .. ofGroups];
         var source = entry.Operation.Source;
         holding.RemoveAll(hold => !hold.PackageNames.Any(name => SourcePatterns.Reaches(name, source)));
         if (holding.Count is 0 || entry.Operation.Work is WorkKind.ServiceRestart || entry.Job is not PatchJob job)
@@ -108,11 +102,12 @@ public static class PatchEntries
         var excluded = holding.Where(hold => hold.Versions is null || !looksPastVersions).SelectMany(ListExclusions)
             .Where(name => SourcePatterns.Reaches(name, source));
         string[] exclusions = [.. job.Exclusions.Concat(excluded).Distinct(StringComparer.Ordinal)];
+        var heldVersions = looksPastVersions ? null : HeldVersions.ListReplaceable(job, holding);
         return exclusions.Length > PackagePattern.MaxCount
             ? new Refusal("too-many-exclusions", $"With its holds, {exclusions.Length} packages would be held or skipped; the limit is {PackagePattern.MaxCount}. Combine some of them with a pattern, such as php*.")
             : entry with
             {
-                Job = job with { Exclusions = exclusions },
+                Job = job with { Exclusions = exclusions, HeldVersions = heldVersions },
                 Operation = entry.Operation with
                 {
                     Exclusions = [.. entry.Operation.Exclusions.Union(excluded, StringComparer.Ordinal)],

@@ -107,7 +107,7 @@ public static class Digest
         }
 
         // Repositories without fixes are among what is not checked.
-        var notRestarted = VerdictAlerts.OfOldCode(machines.Where(machine => machine.Facets?.Restart.NeedsWork is true));
+        var notRestarted = VerdictAlerts.OfOldCode(machines.Where(machine => machine.Facets?.Restart.NeedsRestart is true));
         foreach (var found in VerdictAlerts.OfReleases(machines).Prepend(notRestarted))
         {
             if (found.Machines.Select(machine => machine.Name).ToArray() is [_, ..] names)

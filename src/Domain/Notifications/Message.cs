@@ -55,7 +55,7 @@ public sealed record Message(
         string[] cure = alerts.All(HasItsCure) ? [] : [first.Cure];
         var severity = alerts.Max(alert => alert.Severity);
         var message = new Message(id, severity, Line(first.Text, LongestTitle), [.. texts, .. cure], first.Page, alerts);
-        if (alerts is [{ EndedAt: null, Code: JobCode.ProbeFailed or JobCode.WorseAfterRun, Machine: { } machine }])
+        if (alerts is [{ EndedAt: null, Machine: { } machine }] && JobCode.IsUnhealthy(first.Code))
         {
             message = message with { Page = ReportLink.ToRepair(machine).Page };
         }
@@ -64,6 +64,11 @@ public sealed record Message(
         {
             var title = $"{AlertKind.Of(first.Kind).Title} ({alerts.Count})";
             message = message with { Title = title, Lines = [.. cure, .. texts], Page = "/alerts" };
+        }
+
+        if (alerts.Any(alert => alert.Advice != first.Advice))
+        {
+            message = message with { Lines = [.. alerts.Select(alert => $"{alert.Text} {alert.Cure}")] };
         }
 
         if (first.EndedAt is null)

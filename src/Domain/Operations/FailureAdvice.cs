@@ -312,7 +312,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             "Nothing is down. The reverted packages are held until newer versions appear, and the other updates stay installed.",
             FailureHelp.CheckAgain)
         {
-            Note = "No data was lost. The task's `evidence.repair` lists the packages.",
+            Note = "No data was lost. The task's `evidence.repair` lists the packages, and `rolled_back` there names those whose "
+                + "isolated step was rolled back.",
         },
         ["revert-failed"] = new("could not be repaired by a revert",
             "Fix the cause by hand. A guest with a snapshot or backup can also be rolled back on its page.", FailureHelp.CheckAgain),
@@ -333,12 +334,18 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         {
             Note = "In a terminal, the choices are `nannyctl rollback` and `nannyctl accept`.",
         },
+        ["reload-failed"] = new("has a service that is still running, but could not reload",
+            "Don't restart the service or reboot yet. Revert the update on the machine's page, or fix the cause and reload the service.",
+            FailureHelp.CheckAgain)
+        {
+            Note = "Only the machine and its alert have this code. The update's task ends with `probe-failed`.",
+        },
         ["still-worse"] = new("was skipped, because it is still unhealthy since an earlier update",
             "Fix it, or open its page to roll it back or accept its state.", FailureHelp.CheckAgain),
         ["worse-after-restart"] = new("failed its health checks after its reboot",
             "Fix what the health checks found. If an update is the cause, its page offers the snapshot from before.", FailureHelp.RunChecks),
         ["worse-after-run"] = new("fails its health checks since a run changed other guests",
-            "Fix or roll back the guests that it depends on first. Its own rollback would not help.",
+            "If it depends on other guests, check those first. Otherwise fix it, or accept its state on its page.",
             FailureHelp.CheckAgain)
         {
             Note = "It is checked again until it recovers. Until then, or until you accept its state, schedules skip it.",
@@ -410,10 +417,14 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
     }
 
     /// <summary>Says a failure in one line that begins with the machine's name and names the cause once.</summary>
-    public static string Line(string machine, Refusal failure) => failure.Code switch
+    /// <param name="machine">Its name.</param>
+    /// <param name="failure">The failure.</param>
+    /// <param name="isNode">True for a Proxmox VE node, whose guests keep running when one of its services has failed.</param>
+    public static string Line(string machine, Refusal failure, bool isNode = false) => failure.Code switch
     {
-        JobCode.ProbeFailed or JobCode.WorseAfterRun => $"{machine} is down. {failure.Message}",
-        JobCode.RolledBack or JobCode.Reverted or JobCode.WorseAfterRestart => $"{machine}: {failure.Message}",
+        _ when JobCode.IsDown(failure.Code) && isNode => $"{machine} needs attention. {failure.Message}",
+        _ when JobCode.IsDown(failure.Code) => $"{machine} is down. {failure.Message}",
+        JobCode.RolledBack or JobCode.Reverted or JobCode.WorseAfterRestart or JobCode.ReloadFailed => $"{machine}: {failure.Message}",
         JobCode.NoProtection => $"{machine} was not updated: {failure.Message}",
         _ => $"{machine} {Of(failure.Code).Cause}: {WithoutScriptCure(failure.Message)}",
     };

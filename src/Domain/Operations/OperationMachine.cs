@@ -112,6 +112,7 @@ public static class OperationMachine
         {
             Status = status,
             Failure = failure,
+            Exclusions = HeldVersions.ListAppliedExclusions(operation, findings),
             Findings = WithoutReverted(Kept(findings, operation), evidence),
             Diagnosis = WithServerChecks(diagnosis, operation),
             Evidence = evidence,
@@ -180,15 +181,16 @@ public static class OperationMachine
             return null;
         }
 
-        // Nothing is undone on a node, so an installation that has failed there keeps its own code, unless the owner has set checks.
-        if (operation is { IsOfHost: true, Protection: null or { Probes: null or [] } } && findings?.Error is not null)
+        // An installation that has failed on a node keeps its own code, unless it was undone or the owner has set checks.
+        var keepsCode = operation is { IsOfHost: true, Protection: null or { Probes: null or [] } } && evidence?.IsReverted() is not true;
+        if (keepsCode && findings?.Error is not null)
         {
             return null;
         }
 
         // An application's script may stop a service and then fail. Where no probe has failed, the agent has made its cause one.
         var isCauseMissing = findings?.Tried is not null && evidence?.Failed.ToChecks() is not [{ Id.Type: CheckType.Application }];
-        if (evidence?.DescribeFailure(isCauseMissing ? findings!.Error?.Message : null) is not var (code, message))
+        if (evidence?.DescribeFailure(isCauseMissing ? findings!.Error?.Message : null, operation.IsOfHost) is not var (code, message))
         {
             return null;
         }

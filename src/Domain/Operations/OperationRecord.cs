@@ -108,6 +108,10 @@ public sealed record OperationRecord : PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ServiceRestart? ServiceOrder { get; init; }
 
+    /// <summary>Of an automatic repair: true when an older update is examined next if this repair doesn't help.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasOlderSuspect { get; init; }
+
     /// <summary>True for an installation that did all it could, and failed only since a security update can't be installed.</summary>
     [JsonIgnore]
     public bool HasOnlyLeftOpen => Failure?.Code is OperationMachine.SecurityLeftOpen;
@@ -157,6 +161,10 @@ public sealed record OperationRecord : PatchOptions
     /// <summary>The batch it is part of; null when it was asked for alone.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? Batch { get; init; }
+
+    /// <summary>True for a check of a guest whose settings ask for its applications to be updated in isolation.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayIsolate { get; init; }
 
     /// <summary>The campaign it is part of; null when it is part of none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

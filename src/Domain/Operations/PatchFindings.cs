@@ -206,7 +206,9 @@ public sealed record PatchFindings(
         Tried = Names(document.Tried),
         Release = ReleaseReports.Sound(document.Release),
         Fetched = document.Fetched is true,
-        Saved = document.Saved is { Days: > 0 and <= 365 } saved ? saved with { Missing = Names(saved.Missing) ?? [] } : null,
+        Saved = document.Saved is { Days: > 0 and <= 365, BootDays: <= 365 } saved
+            ? saved with { Missing = Names(saved.Missing) ?? [] }
+            : null,
         DownloadBytes = document is { Fetched: true, DownloadBytes: >= 0 } ? document.DownloadBytes : null,
         Traits = document.PackageTraits?.OfType<PackageTraits>().Take(MaxPackages).Where(IsSound)
             .Select(traits => traits with { Runs = Names(traits.Runs) }).ToArray(),
@@ -305,7 +307,12 @@ public sealed record PackageChange(string Name, string? From, string To, bool Se
 /// <summary>The previous versions that a machine keeps after an installation.</summary>
 /// <param name="Days">For how long it keeps them.</param>
 /// <param name="Missing">The packages whose previous version it could not save.</param>
-public sealed record SavedVersions(int Days, IReadOnlyList<string> Missing);
+public sealed record SavedVersions(int Days, IReadOnlyList<string> Missing)
+{
+    /// <summary>For how long it keeps them if it doesn't boot healthy; 0 when a boot makes no difference.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int BootDays { get; init; }
+}
 
 /// <summary>An update left alone on purpose.</summary>
 /// <param name="Name">The package.</param>

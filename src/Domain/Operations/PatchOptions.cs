@@ -31,6 +31,14 @@ public record PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RemoveOldKernels { get; init; }
 
+    /// <summary>Whether a kernel that a node's update has added is removed if it can't be configured, or fails its trial boot.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RemoveBadKernels { get; init; }
+
+    /// <summary>Whether a node gets only the fixes from Debian-Security, and none of Proxmox's packages.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DebianSecurity { get; init; }
+
     /// <summary>Whether a stopped container is started for it and stopped again.</summary>
     public bool StartStopped { get; init; }
 
@@ -119,7 +127,7 @@ public record PatchOptions
         }
         else if (job is PatchHost host)
         {
-            job = host with { RemovesOldKernels = RemoveOldKernels };
+            job = host with { RemovesOldKernels = RemoveOldKernels, RemovesBadKernels = RemoveBadKernels, DebianSecurity = DebianSecurity };
         }
 
         return job with { SecurityOnly = SecurityOnly, Autoremove = Autoremove, Versions = Versions };

@@ -57,6 +57,7 @@ public static class ProtectionScopes
             Need = meant.Min(protection => protection.Need),
             Rollback = meant.Min(protection => protection.Rollback),
             Revert = ofGroups.Min(protection => protection.Revert),
+            Isolate = ofGroups.Min(protection => protection.Isolate),
             RollbackMinutes = ofGroups.Min(protection => protection.RollbackMinutes),
             KeepDays = ofGroups.Max(protection => protection.KeepDays),
             BackupHours = ofGroups.Min(protection => protection.BackupHours),
@@ -77,6 +78,14 @@ public static class ProtectionScopes
         return [.. names.Distinct().Order(StringComparer.Ordinal)];
     }
 
+    /// <summary>Resolves <see cref="Protection.BlockBadVersions"/>; null where no scope says. Among groups, off wins.</summary>
+    public static bool? BlocksBadVersions(IReadOnlyDictionary<string, Protection> scopes, Target target, IEnumerable<string> groups)
+    {
+        return Read(GuestOf(target) ?? target.Id) ?? groups.Min(name => Read(Group + name)) ?? Read(Default);
+
+        bool? Read(string scope) => scopes.GetValueOrDefault(scope)?.BlockBadVersions;
+    }
+
     /// <summary>Gives an update the protection that holds for its target, or refuses it where a required one can't be had.</summary>
     public static Outcome<OutboxEntry> Apply(
         OutboxEntry entry, Target target, IReadOnlyDictionary<string, Protection> scopes, IEnumerable<string> groups)
@@ -94,7 +103,7 @@ public static class ProtectionScopes
         {
             policy = (policy ?? new()).Over(Of(scopes, guest, groups));
         }
-        else if (policy?.Revert is null && Of(scopes, target.Id, groups).Revert is true)
+        else if (policy?.Revert is null && (Of(scopes, target.Id, groups).Revert ?? operation.DebianSecurity))
         {
             // It is the only part of a protection that also works without a snapshot.
             policy = (policy ?? new()) with { Revert = true };
@@ -116,7 +125,8 @@ public static class ProtectionScopes
 
         if (operation.Mode is not PatchMode.Apply)
         {
-            return entry;
+            var mayIsolate = operation.Work is WorkKind.Check && policy is not null && Isolations.FindObstacle(target, policy) is null;
+            return mayIsolate ? entry with { Operation = entry.Operation with { MayIsolate = true } } : entry;
         }
 
         if (operation.Work is WorkKind.ReleaseUpgrade)

@@ -20,6 +20,9 @@ public sealed record RevertOption(OperationRecord Update, IReadOnlyList<PackageC
     private const int LockWaitSeconds = 900;
     private static readonly TimeSpan StartWithin = TimeSpan.FromHours(1);
 
+    // Quorum and HA were checked when it was requested.
+    private static readonly TimeSpan StartWithinOnNode = TimeSpan.FromMinutes(5);
+
     /// <summary>Lists the updates that can be reverted, newest first.</summary>
     /// <param name="updates">The machine's installations, newest first.</param>
     /// <param name="ledger">Its ledger.</param>
@@ -44,7 +47,8 @@ public sealed record RevertOption(OperationRecord Update, IReadOnlyList<PackageC
             }
 
             var isKept = ledger.Watch is { IsWorse: true } watch && watch.Updates.Contains(update.Id);
-            var until = (update.ReportedAt ?? update.CreatedAt).AddDays(saved.Days);
+            var days = Reverts.HasBootedHealthySince(update, ledger) ? saved.Days : Math.Max(saved.Days, saved.BootDays);
+            var until = (update.ReportedAt ?? update.CreatedAt).AddDays(days);
             var gone = undone[update.Id].SelectMany(recorded => recorded.Missing ?? []).Select(item => item.Name).Concat(saved.Missing);
             PackageChange[] left = [.. packages.ExceptBy(gone, package => package.Name)];
             if (left is not [] && (isKept || now < until))
@@ -78,19 +82,38 @@ public sealed record RevertOption(OperationRecord Update, IReadOnlyList<PackageC
         IEnumerable<string> ListMissing(RevertOption option) => (packages ?? []).Except(option.Packages.Select(package => package.Name));
     }
 
-    /// <summary>Chooses the update that an automatic repair looks into; null when none can be the cause.</summary>
-    public static RevertOption? ChooseForRepair(IEnumerable<RevertOption> options, UpdateWatch watch)
+    /// <summary>Says why a package of a node is only reverted when it is named and forced; null for any other package.</summary>
+    public string? FindRisk(PackageChange package) =>
+        Update.IsOfHost ? NodePackages.FindRevertRisk(package.Name, package.From ?? string.Empty, package.To) : null;
+
+    /// <summary>Selects the packages of a user's revert.</summary>
+    /// <param name="named">The packages that the user has named; null for the whole update.</param>
+    /// <param name="isForced">True when the user accepts the risks.</param>
+    public Outcome<IReadOnlyList<string>> Select(IReadOnlyList<string>? named, bool isForced)
     {
-        var earlier = options.Where(option => option.Update.ReportedAt <= watch.Since);
-        return earlier.FirstOrDefault(option => watch.IsOfRestart || watch.Updates.Contains(option.Update.Id));
+        if (named is null)
+        {
+            string[] safe = [.. Packages.Where(package => FindRisk(package) is null).Select(package => package.Name)];
+            const string AllRisky = "All packages of this update are risky to revert on a node. Name the ones you want, and use --force.";
+            return safe is [] ? new Refusal(Reverts.NotRevertible, AllRisky) : safe;
+        }
+
+        if (!isForced && Packages.FirstOrDefault(package => named.Contains(package.Name) && FindRisk(package) is not null) is { } risky)
+        {
+            return new Refusal(Reverts.NotRevertible, $"packages: {risky.Name} is not reverted without --force. {FindRisk(risky)}");
+        }
+
+        return named.ToArray();
     }
 
     /// <summary>Creates the order for an automatic repair.</summary>
     public RevertOrder OrderRepair(UpdateWatch watch) => new(Update.Id)
     {
         IsAutomatic = true,
-        IsUncertain = watch.IsOfRestart || Update.Evidence is { InDoubt: true },
-        IsRepeat = watch.Repairs > 0 || (!watch.IsOfRestart && Update.Evidence?.Repair is { IsHealthy: true }),
+        IsContinued = watch.HasFailedRepair,
+        IsUncertain = watch.IsOfRestart || !watch.Updates.Contains(Update.Id) || Update.Evidence is { InDoubt: true },
+        IsRepeat = watch.Repairs > 0
+            || (!watch.IsOfRestart && watch.Updates.Contains(Update.Id) && Update.Evidence?.Repair is { IsHealthy: true }),
     };
 
     /// <summary>Creates the revert, ready to be queued.</summary>
@@ -114,7 +137,8 @@ public sealed record RevertOption(OperationRecord Update, IReadOnlyList<PackageC
             { Vmid: { } vmid } => new PatchVm(id, Seconds, vmid, PatchMode.Apply, ["*"], script) { WaitSeconds = LockWaitSeconds },
         };
         string[] spared = never.Count > ServiceRestart.MaxNever || Update.RestartsNoService ? ["*"] : [.. never];
-        job = job with { Revert = order, Protection = checks, StartBy = now + StartWithin, NeverRestart = spared };
+        var startBy = now + (Update.IsOfHost ? StartWithinOnNode : StartWithin);
+        job = job with { Revert = order, Protection = checks, StartBy = startBy, NeverRestart = spared };
         if (Update.ServiceOrder is not null)
         {
             job = job with { RestartServices = new(spared), NeverRestart = null };
@@ -128,6 +152,12 @@ public sealed record RevertOption(OperationRecord Update, IReadOnlyList<PackageC
             Origin = order.IsAutomatic ? OperationOrigin.Automatic : OperationOrigin.Person,
             Reason = order.IsAutomatic ? $"Repair after update {Update.Id}" : $"Revert of update {Update.Id}",
         };
+        if (order.OnlyRestarts)
+        {
+            // Its end must reach the ledger that has the failure.
+            operation = operation with { Source = UpdateLedger.SourceOf(Update), Reason = $"Service restart after task {Update.Id}" };
+        }
+
         return entry with { Operation = operation };
     }
 

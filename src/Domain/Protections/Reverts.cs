@@ -17,10 +17,16 @@ public static class Reverts
     // A bad host update may only show at the next reboot, and a host has no restore point whose date could apply.
     private const int DaysOnHosts = 14;
 
+    // Many guests only boot with their node's monthly update.
+    private const int MostDaysUntilBoot = 35;
+
+    /// <summary>True when a family's update script can save and revert packages.</summary>
+    public static bool IsSupported(PlatformFamily family) => family is not (PlatformFamily.Alpine or PlatformFamily.Unknown);
+
     /// <summary>Says why a machine's package updates can't be reverted; null when they can.</summary>
     public static string? FindObstacle(Target machine, PlatformFamily family, Protection? policy)
     {
-        if (family is PlatformFamily.Alpine or PlatformFamily.Unknown)
+        if (!IsSupported(family))
         {
             return "its package manager can't save previous versions";
         }
@@ -35,6 +41,14 @@ public static class Reverts
 
     /// <summary>For how many days a machine keeps the previous versions.</summary>
     public static int CountDays(Target machine, Protection policy) => machine.IsHost ? DaysOnHosts : Math.Max(1, policy.KeepDays ?? 3);
+
+    /// <summary>For how many days it keeps them while it has not booted healthy; null for a node, and if its owner set a limit.</summary>
+    public static int? CountDaysUntilBoot(Target machine, Protection policy) =>
+        machine.IsHost || policy.KeepDays is not null ? null : MostDaysUntilBoot;
+
+    /// <summary>True when the machine is known to have booted healthy with an update installed.</summary>
+    public static bool HasBootedHealthySince(OperationRecord update, MachineUpdates ledger) =>
+        update.CompletedAt < ledger.Patches?.Boots?.HealthyAt;
 
     /// <summary>Makes an installation or its download save the previous versions, if protection, agent and script allow it.</summary>
     public static OutboxEntry WithSavedVersions(OutboxEntry entry, Target machine, Protection? policy)
@@ -54,6 +68,7 @@ public static class Reverts
             return entry;
         }
 
-        return entry with { Job = job with { SaveDays = CountDays(machine, policy!) } };
+        var untilBoot = isOfImages ? null : CountDaysUntilBoot(machine, policy!);
+        return entry with { Job = job with { SaveDays = CountDays(machine, policy!), SaveUntilBootDays = untilBoot } };
     }
 }

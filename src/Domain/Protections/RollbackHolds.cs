@@ -28,7 +28,8 @@ public static class RollbackHolds
     public static ExceptionRecord? Of(
         OperationRecord by, IReadOnlyList<OperationRecord> undone, IReadOnlyList<PendingUpdate> pending, DateTimeOffset now)
     {
-        if (by.Evidence?.IsReverted() is true && by.Work is WorkKind.Install && !UpdateSourceKind.Of(by.Source).HasProjects)
+        var isReverted = by.Evidence?.IsReverted() is true || by.Evidence?.FailedKernel is not null;
+        if (isReverted && by.Work is WorkKind.Install && !UpdateSourceKind.Of(by.Source).HasProjects)
         {
             return OfRevert(by, now);
         }
@@ -50,6 +51,11 @@ public static class RollbackHolds
             }
         }
 
+        foreach (var name in ListCleared(by))
+        {
+            versions.Remove(name);
+        }
+
         return Holding(versions, by, undone, now);
     }
 
@@ -62,8 +68,9 @@ public static class RollbackHolds
         }
 
         // What was bad for one node must not reach the others.
-        var reason = $"Update {task.Follows ?? task.Id} was reverted{(task.IsOfHost ? ", so it is held on all nodes" : null)}";
-        return hold with { Cause = HoldCause.RolledBack, Reason = reason, IsClusterWide = task.IsOfHost };
+        var what = task.Evidence!.FailedKernel is { } kernel ? $"Kernel {kernel} on {task.Node}" : $"Update {task.Follows ?? task.Id}";
+        var reason = $"{what} was reverted{(task.IsOfHost ? ", so it is held on all nodes" : null)}";
+        return hold with { Cause = HoldCause.RolledBack, IsOfRevert = true, Reason = reason, IsClusterWide = task.IsOfHost };
     }
 
     /// <summary>The cluster's hold for the kernel that a node has fallen back from; null when its reboot did not end that way.</summary>
@@ -79,6 +86,26 @@ public static class RollbackHolds
         return hold with { Reason = $"Kernel {kernel} has failed on {reboot.Node}, so it is held on all nodes", IsClusterWide = true };
     }
 
+    /// <summary>The cluster's hold for the kernels that a user reverts. It comes first, so that it lasts if the revert halts.</summary>
+    /// <param name="step">The reboot or removal that is about to be queued.</param>
+    /// <param name="kernels">The kernels, oldest first.</param>
+    /// <param name="now">The server's clock.</param>
+    public static ExceptionRecord? OfRevertedKernels(OperationRecord step, IReadOnlyList<string> kernels, DateTimeOffset now)
+    {
+        var versions = new Dictionary<string, string>();
+        foreach (var kernel in kernels)
+        {
+            if (KernelHolds.FindMetapackage(kernel) is var (name, version) && version.Length <= PackagePattern.MaxLength)
+            {
+                versions[name] = version;
+            }
+        }
+
+        return Holding(versions, step, [step], now) is { } hold
+            ? hold with { Reason = $"Kernel {kernels[0]} on {step.Node} was reverted, so it is held on all nodes", IsClusterWide = true }
+            : null;
+    }
+
     /// <summary>The hold for all packages of an update. Agents remember this one: a restored server may lack earlier updates.</summary>
     public static ExceptionRecord? OfAll(OperationRecord update, DateTimeOffset now) =>
         Holding(VersionsOf([update], []), update, [update], now);
@@ -88,7 +115,7 @@ public static class RollbackHolds
         ended is { Status: OperationStatus.Succeeded, Findings.InstalledList: not null }
         && ended.Exceptions?.Any(hold => hold.Versions is not null) is true;
 
-    /// <summary>Releases the packages that a person has installed since their rollback, in the held version or a later one.</summary>
+    /// <summary>Releases the packages that have been installed since their rollback, in the held version or a later one.</summary>
     /// <param name="known">All holds.</param>
     /// <param name="ended">A task of the machine. Only the holds that it has got are older than its list.</param>
     /// <param name="isInstalled">True when the machine has a package in a version, or in a later one, at the end of that task.</param>
@@ -96,6 +123,7 @@ public static class RollbackHolds
         IReadOnlyList<ExceptionRecord> known, OperationRecord ended, Func<string, string, bool> isInstalled)
     {
         var older = (ended.Exceptions ?? []).Select(hold => hold.Id).ToHashSet();
+        var replaced = ended.Work is WorkKind.Install ? HeldVersions.ListReplaced(ended, ended.Findings) : [];
         ExceptionRecord[] next = [.. known.Select(WithoutInstalled).Where(hold => hold.PackageNames.Count > 0)];
         return next.SequenceEqual(known) ? known : next;
 
@@ -103,13 +131,13 @@ public static class RollbackHolds
         ExceptionRecord WithoutInstalled(ExceptionRecord hold)
         {
             var isRolledBack = PackageExceptions.FindCause(hold) is HoldCause.RolledBack;
-            if (hold.Versions is not { } versions || !older.Contains(hold.Id.Value) || !isRolledBack || IsOfOtherNode(hold))
+            if (hold.Versions is not { } versions || !older.Contains(hold.Id.Value) || IsOfOtherNode(hold))
             {
                 return hold;
             }
 
             var installed = versions.Where(held => held.Value is not "" && !IsOffered(held) && isInstalled(held.Key, held.Value));
-            return Without(hold, [.. installed.Select(held => held.Key)]);
+            return Without(hold, [.. installed.Select(held => held.Key).Where(name => isRolledBack || replaced.Contains(name))]);
         }
 
         // A node that was updated earlier has these versions all along.
@@ -118,6 +146,28 @@ public static class RollbackHolds
         // A pin of the machine may ask for an older version than it has.
         bool IsOffered(KeyValuePair<string, string> held) =>
             ended.Findings!.Held.Any(package => package.Name == held.Key && package.To == held.Value);
+    }
+
+    /// <summary>Names the packages that a repair has reverted in vain, and that have nothing to do with the failed service.</summary>
+    public static string[] ListCleared(OperationRecord task)
+    {
+        // If a rollback has helped where the reverts didn't, any package may have done the damage.
+        if (task.Evidence?.Repair is not { } repair || repair.IsHealthy || task.Evidence.RolledBack)
+        {
+            return [];
+        }
+
+        return [.. repair.Reverted.Where(package => !package.IsHeld).Select(package => package.Name), .. repair.Reinstalled ?? []];
+    }
+
+    /// <summary>Removes the packages that a late repair has cleared from the hold on their whole update.</summary>
+    public static IReadOnlyList<ExceptionRecord> ReleaseCleared(IReadOnlyList<ExceptionRecord> known, OperationRecord repair)
+    {
+        var rest = known.Select(hold => IsOfUpdate(hold) ? Without(hold, ListCleared(repair)) : hold);
+        ExceptionRecord[] next = [.. rest.Where(hold => hold.PackageNames.Count > 0)];
+        return next.SequenceEqual(known) ? known : next;
+
+        bool IsOfUpdate(ExceptionRecord hold) => hold.Id.Value == repair.Follows?.Value && hold.Versions is not null;
     }
 
     /// <summary>Releases the packages of which a check has found another version.</summary>
@@ -183,6 +233,7 @@ public static class RollbackHolds
             AgentId = undone[0].Target,
             PackageNames = ["*"],
             IsOfRollback = true,
+            IsOfRevert = by.Evidence is { RolledBack: false } evidence && evidence.IsReverted(),
             Cause = isUndone ? HoldCause.RolledBack : HoldCause.StillInstalled,
             Reason = reason,
             CreatedBy = by.RequestedBy,

@@ -16,7 +16,7 @@ public static class CatchUp
     public static Period? FindWindow(ScheduleRun run)
     {
         var schedule = run.Schedule;
-        if (run.IsExtra || schedule.Campaign is null || !WasMissed(run))
+        if (run.IsExtra || schedule.Campaign is null or { DebianSecurity: true } || !WasMissed(run))
         {
             return null;
         }

@@ -39,7 +39,7 @@ public sealed record Durations(IReadOnlyDictionary<string, Estimate> Known, Esti
     {
         var campaign = one.Campaign;
         var turnBegan = campaign.StartedAt;
-        foreach (var node in campaign.Nodes)
+        foreach (var node in campaign.Order is { DebianSecurity: true } ? [] : campaign.Nodes)
         {
             var seconds = (node.Since - turnBegan).TotalSeconds;
             turnBegan = node.Since;

@@ -13,7 +13,8 @@ public sealed record Night(IReadOnlyList<(Schedule Schedule, RunSummary Run)> Ru
 
     /// <summary>True when it has changed a machine, or has tried to.</summary>
     public bool HasEvents => Runs.Any(entry => entry.Run.Updated + entry.Run.Failed + entry.Run.Worse + entry.Run.RolledBack > 0
-        || (entry.Schedule.Action is ScheduleAction.Reboot or ScheduleAction.Campaign && entry.Run.Succeeded > 0));
+        || (entry.Schedule.Action is ScheduleAction.Reboot or ScheduleAction.Campaign && !entry.Schedule.InstallsDebianFixes
+            && entry.Run.Succeeded > 0));
 
     /// <summary>Groups the runs whose windows have opened, oldest first.</summary>
     public static List<Night> Group(IEnumerable<(Schedule Schedule, RunSummary Run)> runs, DateTimeOffset now)

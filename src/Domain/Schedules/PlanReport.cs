@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Schedules;
@@ -11,7 +12,7 @@ public static class PlanReport
     {
         var open = run.Open.ToArray();
         var updates = open.Where(target => run.Schedule.Installs && target.Packages is not 0)
-            .GroupBy(target => ReportLines.ListItems([target]), target => target.Name)
+            .GroupBy(DescribeUpdate, target => target.Name)
             .Select(alike => ReportLines.Create(ReportTopic.WillUpdate, alike, alike.Key));
         var lines = ReportLines.Arrange(ListReboots(run).Concat(updates));
         var names = ReportLines.ListNames(open.Select(target => target.Name), 3);
@@ -57,6 +58,9 @@ public static class PlanReport
         };
         return host with { RebootOutlook = restart.Outlook, Reboot = text };
     }
+
+    private static string DescribeUpdate(RunTarget target) =>
+        target.MayIsolate ? $"{ReportLines.ListItems([target])} {Isolations.Downtime}" : ReportLines.ListItems([target]);
 
     private static IEnumerable<ReportLine> ListReboots(ScheduleRun run)
     {

@@ -11,7 +11,7 @@ namespace NannyOrleans.Domain.Schedules;
 /// <param name="holds">The holds that exist now.</param>
 public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<ExceptionRecord> holds)
 {
-    /// <summary>The filter for the machines that are down.</summary>
+    /// <summary><see cref="AgentRow.IsDown"/> as a filter, in terms that the silos of the previous release know.</summary>
     public const string DownFilter =
         $"update_status!=null&&(update_failure=='{JobCode.ProbeFailed}'||update_failure=='{JobCode.WorseAfterRun}')";
 
@@ -102,12 +102,16 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
         }
     }
 
-    private static ReportLine DescribeDown(AgentRow row) =>
-        ReportLines.Create(ReportTopic.Down, [AgentRow.NameOf(row)], row.UpdateFailure?.Message ?? "It fails its health checks.") with
+    // A node's guests are still running when one of its services has failed.
+    private static ReportLine DescribeDown(AgentRow row)
+    {
+        var topic = row is HostRow ? ReportTopic.Failed : ReportTopic.Down;
+        return ReportLines.Create(topic, [AgentRow.NameOf(row)], row.UpdateFailure?.Message ?? "It fails its health checks.") with
         {
             AgentId = row.Id,
             Link = ReportLink.ToRepair(row.Id),
         };
+    }
 
     private IEnumerable<RunTarget> ListUpdated(IEnumerable<ScheduleRun> runs) => runs.Where(run => run.Schedule.Installs)
         .SelectMany(run => run.Targets)

@@ -94,6 +94,8 @@ public static class RunOutcomes
     private static string? DescribeRepair(OperationRecord update) => update.Evidence switch
     {
         { RolledBack: true, StillFailing: [] } => "The update broke it, so it was rolled back to its snapshot. It runs normally again.",
+        { Repair: { IsHealthy: true, RolledBack: [_, ..] } } =>
+            "An application's update broke it, so that update was rolled back. It runs normally again.",
         { Repair: { IsHealthy: true, Reverted: [_, ..] } } =>
             "The update broke it, so the packages at fault were reverted. It runs normally again.",
         { Repair: { IsHealthy: true, Restarted: [_, ..] services } } =>

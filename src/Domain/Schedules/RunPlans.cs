@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -86,7 +87,7 @@ public static class RunPlans
 
             // A hold is about to be released, so another round adds the fixed version to the plan.
             var listed = check.Findings!;
-            if (run.Round <= RoundsForReleases && HeldVersions.NeedsRoutineCheck(check))
+            if (run.Round <= RoundsForReleases && HeldVersions.WaitsForRelease(check))
             {
                 return target;
             }
@@ -104,7 +105,7 @@ public static class RunPlans
 
             // A host without updates may still need its restart.
             var planned = target with { Plan = target.Work, Work = null, Packages = listed.Packages.Count + unversioned.Length };
-            planned = planned with { Items = RunOutcomes.ListItems(listed) };
+            planned = planned with { Items = RunOutcomes.ListItems(listed), MayIsolate = Isolations.AreExpectedAfter(check) };
             if (HasWork(check) || run.Schedule.Campaign is not null)
             {
                 return planned;

@@ -149,7 +149,7 @@ public static class RunTargets
         var isWorse = schedule.Action is ScheduleAction.Check ? null : FollowUpProbes.WatchOf(machine)?.LeftAlone(member.Name);
         var watchOnly = schedule.Action is ScheduleAction.Check ? null : machine.WatchOnly;
         var refusal = watchOnly ?? NotAllowed(schedule, source, member) ?? isWorse ?? Unfit(schedule, machine) ?? cannotPatch;
-        return target.Skip(refusal ?? NightlyRuns.RefuseOldAgent(schedule, member));
+        return target.Skip(refusal ?? NightlyRuns.RefuseOldAgent(schedule, member) ?? NightlyNodeRuns.RefuseOldAgent(schedule, member));
     }
 
     // Its installation would be refused in every run.

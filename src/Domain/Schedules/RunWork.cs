@@ -51,12 +51,17 @@ public static class RunWork
             ApprovedBy = run.AnsweredBy,
             Nodes = order.Nodes?.Where(nodes.Contains).ToArray(),
             WindowEnd = hosts.Min(host => host.StartBy!.Value.AddSeconds(host.Takes.LongSeconds)), // earlier where a freeze begins
-            Scheduled = [.. hosts.Select(host => new ScheduledNode(host.Via.Node, host.StartBy!.Value, host.IsFirst))],
+            Scheduled = [.. hosts.Select(Schedule)],
             Plans = plans,
             ExploitedOnly = order.ExploitedOnly || run.Schedule.IsExploitedOnly,
             RestartsNoService = order.RestartsNoService || RestartsNoService(run.Schedule),
         };
         return ExploitedFixes.Limit(scheduled, hosts);
+
+        static ScheduledNode Schedule(RunTarget host) => new(host.Via.Node, host.StartBy!.Value, host.IsFirst)
+        {
+            IsRebootExpected = host.RebootOutlook is RestartOutlook.Expected or RestartOutlook.Possible,
+        };
     }
 
     /// <summary>Shows how far the targets of a running batch are.</summary>

@@ -114,6 +114,10 @@ public sealed record Schedule
     [JsonIgnore]
     public bool IsNightly => Patch.IsNightly;
 
+    /// <summary>True when it installs only Debian's security fixes on nodes.</summary>
+    [JsonIgnore]
+    public bool InstallsDebianFixes => Campaign is { DebianSecurity: true };
+
     internal TimeZoneInfo Zone => Zones.FindStored(TimeZone) ?? TimeZoneInfo.FindSystemTimeZoneById(TimeZone);
 
     /// <summary>
@@ -123,7 +127,7 @@ public sealed record Schedule
     public int DownloadsHoursBefore()
     {
         var canDownload = Patch.Mode is PatchMode.Apply && Patch.SourceNames().Any(DownloadRequests.IsFor);
-        if (!canDownload || (Follows is not null && ApprovalLead is null))
+        if (!canDownload || InstallsDebianFixes || (Follows is not null && ApprovalLead is null))
         {
             return 0;
         }
@@ -146,7 +150,7 @@ public sealed record Schedule
 
     /// <summary>True when it installs every pending update, or every one for security. A ring may never test an update.</summary>
     public bool InstallsAll(bool isForSecurity) => this is { Installs: true, Follows: null, IsExploitedOnly: false, Patch.Packages: null }
-        && !Patch.Work.IsOfRelease() && (isForSecurity || !Patch.SecurityOnly);
+        && !Patch.Work.IsOfRelease() && !InstallsDebianFixes && (isForSecurity || !Patch.SecurityOnly);
 
     /// <summary>True when it reboots a machine whose facet Restart is in this state.</summary>
     public bool Restarts(Facet? restart)
@@ -154,6 +158,7 @@ public sealed record Schedule
         var isRequired = restart?.Code is FacetCode.RestartNeeded;
         return this switch
         {
+            _ when restart?.Code is FacetCode.Unbootable or FacetCode.KernelPinned => false,
             { Action: ScheduleAction.Reboot } => isRequired || RestartsOldCode,
             { IsExploitedOnly: false, Campaign.Reboot: RebootPolicy.Always } => true,
             { IsExploitedOnly: false, Campaign.Reboot: RebootPolicy.IfNeeded } => isRequired,

@@ -42,6 +42,16 @@ public static class ScheduleChecks
                 + "Remove the method, or set need to if-possible.");
         }
 
+        foreach (var ofNodes in NightlyNodeRuns.FindFaults(schedule, book))
+        {
+            yield return ofNodes;
+        }
+
+        if (schedule is { Campaign.AcceptNewerVersions: true, Follows: not null })
+        {
+            yield return ("options.accept_newer_versions", "A test schedule has only tested exact versions. Remove one of the two.");
+        }
+
         var needsProtection = patch.SourceNames() is [var only] && UpdateSourceKind.Of(only).NeedsProtection;
         if (schedule.Action is ScheduleAction.PatchMachines && needsProtection)
         {

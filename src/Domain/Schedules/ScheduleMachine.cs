@@ -54,7 +54,7 @@ public static class ScheduleMachine
             return Skip(new("rejected", $"{run.AnsweredBy} rejected the plan."));
         }
 
-        if (context.Halt is { } halt)
+        if ((context.Halt ?? NightlyNodeRuns.RefuseWhilePlanned(context)) is { } halt)
         {
             return Skip(halt);
         }

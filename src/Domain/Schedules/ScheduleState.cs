@@ -164,6 +164,10 @@ public sealed record RunTarget(string Id, string Name, NodeKey Via)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Items { get; init; }
 
+    /// <summary>True when its plan has a new application version that may be installed in isolation.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MayIsolate { get; init; }
+
     /// <summary>How its own task has repaired it after a bad update, in whole sentences; null if it has not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Repair { get; init; }

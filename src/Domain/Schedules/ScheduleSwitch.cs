@@ -22,8 +22,12 @@ public sealed record ScheduleSwitch(string Name, ScheduleAction? Action)
     /// <summary>Removes the kernels that apt no longer needs.</summary>
     public static readonly ScheduleSwitch RemoveOldKernels = new("remove_old_kernels", ScheduleAction.Campaign) { IsOffered = true };
 
+    /// <summary>Removes a new kernel that can't be configured, or that fails its trial boot.</summary>
+    public static readonly ScheduleSwitch RemoveBadKernels = new("remove_bad_kernels", ScheduleAction.Campaign) { IsOffered = true };
+
     /// <summary>The only list of switches. The API, export and apply all accept exactly these.</summary>
-    public static readonly IReadOnlyList<ScheduleSwitch> All = [ExploitedOnly, Nightly, OldCode, RebootServer, RemoveOldKernels];
+    public static readonly IReadOnlyList<ScheduleSwitch> All =
+        [ExploitedOnly, Nightly, OldCode, RebootServer, RemoveOldKernels, RemoveBadKernels];
 
     /// <summary>True when the owner is asked about it while it is unset, so that false means more than no value.</summary>
     public bool IsOffered { get; private init; }

@@ -62,8 +62,22 @@ public sealed class Coverage
     public IReadOnlyList<Schedule> SkippingServer { get; }
 
     /// <summary>The repeating rolling updates that have not decided about old kernels, which a yes has them remove.</summary>
-    public IReadOnlyList<Schedule> KeepingKernels =>
-        AnswerTo(OfferNames.OldKernels) is true ? [] : [.. book.Schedules.Where(IsUndecidedOnKernels)];
+    public IReadOnlyList<Schedule> KeepingKernels => ListUndecided(OfferNames.OldKernels, ScheduleSwitch.RemoveOldKernels);
+
+    /// <summary>The same for a new kernel that turns out to be bad.</summary>
+    public IReadOnlyList<Schedule> KeepingBadKernels => ListUndecided(OfferNames.BadKernels, ScheduleSwitch.RemoveBadKernels);
+
+    /// <summary>The only schedule that upgrades nodes, if a yes would add Debian's nightly fixes for them; else null.</summary>
+    public Schedule? LackingNodeSecurity
+    {
+        get
+        {
+            var isDecided = AnswerTo(OfferNames.NodeSecurity) is true
+                || book.Schedules.Any(schedule => schedule.InstallsDebianFixes || schedule.Name is NightlyNodeRuns.Name);
+            var upgrades = book.Schedules.Where(UpgradesNodes).ToArray();
+            return !isDecided && upgrades is [{ Enabled: true } only] && HasGaps(only) ? only : null;
+        }
+    }
 
     /// <summary>
     /// The schedule whose guests get nightly security updates after a yes; null if there is none. Several schedules for guests, or one
@@ -79,9 +93,7 @@ public sealed class Coverage
                 return null;
             }
 
-            var gaps = only.WindowsAfter(only.ChangedAt).Take(2).ToArray();
-            var isWeekly = gaps is [var first, var second] && second.Start - first.Start > TimeSpan.FromDays(2);
-            return only is { Enabled: true, ApprovalLead: null } && InstallsAllUpdates(only) && isWeekly ? only : null;
+            return only is { Enabled: true, ApprovalLead: null } && InstallsAllUpdates(only) && HasGaps(only) ? only : null;
         }
     }
 
@@ -91,6 +103,16 @@ public sealed class Coverage
     /// <summary>True when updates are protected, but nobody has decided about reverts, which a yes turns on for all machines.</summary>
     public bool LacksReverts => Protections is not null && AnswerTo(OfferNames.Revert) is not true
         && Protections.Values.Any(protection => protection.Saves()) && Protections.Values.All(protection => protection.Revert is null);
+
+    /// <summary>True when bad updates can be undone, but nobody has decided about blocking their versions in the guests.</summary>
+    public bool LacksVersionBlocks => Protections is not null && AnswerTo(OfferNames.BlockBadVersions) is not true
+        && Protections.Values.Any(protection => protection.Saves() || protection.Revert is true)
+        && Protections.Values.All(protection => protection.BlockBadVersions is null);
+
+    /// <summary>True when guests get snapshots, but nobody has decided about isolating them.</summary>
+    public bool LacksIsolation => Protections is not null && AnswerTo(OfferNames.Isolate) is not true
+        && Protections.Values.Any(protection => protection.Method is ProtectionMethod.Snapshot or ProtectionMethod.SnapshotOrBackup)
+        && Protections.GetValueOrDefault(ProtectionScopes.Default)?.Isolate is null;
 
     /// <summary>The offers that apply and are not accepted yet, including the declined ones.</summary>
     public IReadOnlyList<Offer> Offers =>
@@ -172,10 +194,13 @@ public sealed class Coverage
         && schedule.Patch.SourceNames().Contains(SourceName.Packages)
         && OneTime.Parse(schedule.When) is null;
 
-    private static bool IsUndecidedOnKernels(Schedule schedule) =>
-        schedule is { Action: ScheduleAction.Campaign, Campaign.Mode: PatchMode.Apply, IsExploitedOnly: false }
-        && OneTime.Parse(schedule.When) is null
-        && ScheduleSwitch.RemoveOldKernels.Read(schedule) is null;
+    private static bool UpgradesNodes(Schedule schedule) =>
+        schedule is { Action: ScheduleAction.Campaign, Campaign.Mode: PatchMode.Apply, IsExploitedOnly: false, InstallsDebianFixes: false }
+        && OneTime.Parse(schedule.When) is null;
+
+    private static bool HasGaps(Schedule schedule) =>
+        schedule.WindowsAfter(schedule.ChangedAt).Take(2).ToArray() is [var first, var second]
+        && second.Start - first.Start > TimeSpan.FromDays(2);
 
     private static bool IsPrivileged(FleetMember member) => member.Target.Guest is { Type: GuestType.Lxc, Seen.Unprivileged: false };
 
@@ -203,6 +228,9 @@ public sealed class Coverage
             yield return $"In a privileged container, a script can take over the host: {Names(privileged)}.";
         }
     }
+
+    private Schedule[] ListUndecided(string offer, ScheduleSwitch option) =>
+        AnswerTo(offer) is true ? [] : [.. book.Schedules.Where(schedule => UpgradesNodes(schedule) && option.Read(schedule) is null)];
 
     private IEnumerable<Offer> FindOffers()
     {
@@ -237,11 +265,35 @@ public sealed class Coverage
             yield return new(OfferNames.Revert, "Revert bad updates", "all machines (revert of bad updates)", [Allows]);
         }
 
+        if (LacksVersionBlocks)
+        {
+            const string Allows = "After a revert or rollback, a guest that has unattended-upgrades gets a pin in /etc/apt/preferences.d, "
+                + "so that apt skips the bad version. Later versions are installed as usual.";
+            yield return new(
+                OfferNames.BlockBadVersions, "Block bad versions in unattended-upgrades", "all guests (block of bad versions)", [Allows]);
+        }
+
+        if (LacksIsolation)
+        {
+            const string Allows = "While a vendor's package, an image or a helper script brings a new version, the guest is cut off from "
+                + "its clients, and all its applications are restarted once to save their data. A bad version is then rolled back together "
+                + "with its data. Guests that others can't do without, such as DNS servers, are still updated live.";
+            yield return new(OfferNames.Isolate, "Isolate application updates", "all guests (isolated application updates)", [Allows]);
+        }
+
         if (KeepingKernels.Count > 0)
         {
             var allows = KeepingKernels.Select(schedule =>
                 $"The schedule {schedule.Name} removes the kernels that apt no longer needs and that are older than the running one.");
             yield return new(OfferNames.OldKernels, "Remove old kernels", "all nodes (removal of old kernels)", [.. allows]);
+        }
+
+        if (KeepingBadKernels.Count > 0)
+        {
+            var allows = KeepingBadKernels.Select(schedule =>
+                $"The schedule {schedule.Name} removes and holds a kernel that it has just added, if that can't be configured or fails its "
+                + "trial boot. It never removes the running kernel.");
+            yield return new(OfferNames.BadKernels, "Remove bad new kernels", "all nodes (removal of bad kernels)", [.. allows]);
         }
 
         if (LackingNightly is { } weekly)
@@ -250,6 +302,15 @@ public sealed class Coverage
                 + "before its time of day. It reboots nothing, keeps the weekly restore points, and reuses the weekly backups.";
             yield return new(
                 OfferNames.Nightly, "Install security updates every night", "all guests (security updates every night)", [allows]);
+        }
+
+        if (LackingNodeSecurity is { } monthly)
+        {
+            const string Title = "Install Debian's security fixes on nodes every night";
+            var allows = $"A new schedule, {NightlyNodeRuns.Name}, installs them on the nodes of {monthly.Name} without an approval, four "
+                + "hours before its time of day. It changes no Proxmox package and reboots nothing. "
+                + "Proxmox documents only full upgrades.";
+            yield return new(OfferNames.NodeSecurity, Title, "all nodes (Debian's security fixes every night)", [allows]);
         }
     }
 

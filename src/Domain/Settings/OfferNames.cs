@@ -12,8 +12,20 @@ public static class OfferNames
     /// <summary>Reverts of bad updates.</summary>
     public const string Revert = "revert";
 
+    /// <summary>The apt pins that keep bad versions from unattended-upgrades.</summary>
+    public const string BlockBadVersions = "block_bad_versions";
+
+    /// <summary>The isolation of guests while their applications are updated.</summary>
+    public const string Isolate = "isolate";
+
     /// <summary>The removal of old kernels.</summary>
     public const string OldKernels = "remove_old_kernels";
+
+    /// <summary>The removal of a new kernel that turns out to be bad.</summary>
+    public const string BadKernels = "remove_bad_kernels";
+
+    /// <summary>Debian's security fixes on nodes, every night.</summary>
+    public const string NodeSecurity = "node_security";
 
     /// <summary>Nightly security updates of guests.</summary>
     public const string Nightly = "nightly";
@@ -35,7 +47,8 @@ public static class OfferNames
     public static IEnumerable<string> OfFindings => FoundSources.Kinds.Select(kind => kind.Name).Prepend(Vms);
 
     /// <summary>All offers.</summary>
-    public static IEnumerable<string> All => [.. OfFindings, ServerReboot, Revert, OldKernels, Nightly];
+    public static IEnumerable<string> All =>
+        [.. OfFindings, ServerReboot, Revert, BlockBadVersions, Isolate, OldKernels, BadKernels, Nightly, NodeSecurity];
 
     /// <summary>
     /// Works out what a yes without names means. It accepts the open offers and leaves the declined ones off. The exception is an owner

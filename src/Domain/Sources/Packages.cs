@@ -45,15 +45,16 @@ public sealed class Packages : IUpdateSource
         return $"{route.OsId} {string.Join('.', numbers.Take(significant))}";
     }
 
-    /// <summary>Tells the job which list of installed packages the server has, so that the script sends only another one.</summary>
+    /// <summary>Tells the job the last healthy boot, and the list of installed packages that its script needn't send again.</summary>
     public OutboxEntry Prepare(OutboxEntry entry, Target machine)
     {
         var ledger = machine.Guest is null ? machine.Node.Patches : machine.Guest.Patches;
-        if (ledger?.Installed?.KnownId() is not { } list)
+        if (ledger is null)
         {
             return entry;
         }
 
-        return entry with { Job = (PatchJob)entry.Job with { KnownPackages = list } };
+        var job = (PatchJob)entry.Job with { KnownPackages = ledger.Installed?.KnownId(), HealthyBootAt = ledger.Boots?.HealthyAt };
+        return job == entry.Job ? entry : entry with { Job = job };
     }
 }

@@ -116,9 +116,9 @@ public static partial class UpdateLedger
     }
 
     // For an end that changes no other figure: a check of security updates, a restart, a rollback that has failed.
-    private static PatchState? WithOnlyInstalled(PatchState? known, InstalledLists? installed, OperationRecord ended)
+    private static PatchState? WithOnlyInstalled(PatchState? known, InstalledLists? installed, BootHistory? boots, OperationRecord ended)
     {
-        if (known is null || ReferenceEquals(installed, known.Installed))
+        if (known is null || (ReferenceEquals(installed, known.Installed) && boots == known.Boots))
         {
             return null;
         }
@@ -126,6 +126,7 @@ public static partial class UpdateLedger
         return known with
         {
             Installed = installed,
+            Boots = boots,
             OldServices = ListFoundBy(ended) is null ? known.OldServices : ended.Findings!.ServicesToRestart,
             Last = NextMark(MarkOf(known), ended),
             Aftercare = known.Watch,

@@ -147,9 +147,10 @@ public static partial class UpdateLedger
         }
 
         var installed = UpdateSourceKind.Of(source).ListsInstalledPackages ? InstalledAfter(known?.Installed, ended, host) : null;
+        var boots = source is SourceName.Packages ? BootLedger.Take(known?.Boots, ended, care) : null;
         if (summary is null)
         {
-            return WithOnlyInstalled(known, installed, ended);
+            return WithOnlyInstalled(known, installed, boots, ended);
         }
 
         summary = WithFailedService(summary, known, ended);
@@ -173,7 +174,7 @@ public static partial class UpdateLedger
         var mark = NextMark(last, ended);
         var isGoodInstallation = ended is { Mode: PatchMode.Apply, Status: OperationStatus.Succeeded };
         var installedAt = isGoodInstallation ? mark.ReportedAt : known?.InstalledAt;
-        return summary with { Last = mark, Aftercare = care, InstalledAt = installedAt, Installed = installed };
+        return summary with { Last = mark, Aftercare = care, InstalledAt = installedAt, Installed = installed, Boots = boots };
     }
 
     // A run that failed on its way has not seen that repositories or configuration files are in order.

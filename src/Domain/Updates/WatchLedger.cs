@@ -17,6 +17,7 @@ public static class WatchLedger
     private const int MostJoined = 10;
     private const int MostRepairs = 3;
     private const int LongestProblem = 1500;
+    private static readonly TimeSpan BetweenSuspects = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(30);
 
@@ -32,7 +33,7 @@ public static class WatchLedger
         var now = ended.ReportedAt ?? ended.CompletedAt!.Value;
         if (ended is { Kind: OperationKind.Patch, Mode: PatchMode.Apply, StartedAt: not null })
         {
-            if (ended.Evidence?.IsStillWrong() is true)
+            if (ended.Evidence?.FailsAfterRollback() is true)
             {
                 return AfterProbes(known, ended, ended.Evidence.StillFailing, now);
             }
@@ -117,14 +118,34 @@ public static class WatchLedger
             return known with { LookAt = now + ChoosePause(known, now) };
         }
 
-        return known with
+        if (repair is null)
         {
-            LookAt = now + ShortestPause,
-            IsRepairDue = false,
-            IsRepaired = repair is { IsHealthy: true },
-            Repairs = repair is { Restarted: [], Reverted: [] } ? known.Repairs : known.Repairs + 1,
-            Problem = repair is { IsHealthy: false } ? Bounded(revert.Failure?.Message) : known.Problem,
-        };
+            return known with { LookAt = now + ShortestPause, IsRepairDue = false, IsRepaired = false };
+        }
+
+        var hasActed = repair.Restarted.Count > 0 || repair.Reverted.Count > 0;
+        var next = known with { LookAt = now + ShortestPause, IsRepairDue = false, IsRepaired = repair.IsHealthy };
+        if (!repair.IsHealthy || repair.Reverted.Count > 0)
+        {
+            next = next with { Attempts = [.. known.Attempts ?? [], new(revert.Id, revert.Follows!.Value, !repair.IsHealthy)] };
+        }
+
+        if (repair.IsHealthy)
+        {
+            return hasActed ? next with { Repairs = known.Repairs + 1 } : next;
+        }
+
+        // An update without suspects must not replace the account of what was tried.
+        if (hasActed || repair.Obstacle is not null)
+        {
+            next = next with { Problem = Bounded(revert.Failure?.Message) };
+        }
+
+        // An update that was only a guess is installed again. If that has failed, further guesses would remove more fixes for good.
+        var wasGuess = known.IsOfRestart || !known.Updates.Contains(revert.Follows!.Value);
+        var hasLostFixes = wasGuess && repair.Reverted.Count > 0;
+        var continues = revert.HasOlderSuspect && !hasLostFixes && !revert.CancelRequested && !revert.Evidence!.InDoubt;
+        return continues ? next with { LookAt = now + BetweenSuspects, IsRepairDue = known.IsRepairDue } : next;
     }
 
     private static TimeSpan ChoosePause(UpdateWatch known, DateTimeOffset now) =>
@@ -164,14 +185,22 @@ public static class WatchLedger
             var marked = cause with { LookAt = now + ShortestPause, Probes = names };
             if (cause.IsWorse)
             {
-                return marked;
+                // This work has not looked at what was already failing, so it can't show that an outage is over.
+                return cause.IsStillServing ? Reassess(marked, failing) : marked;
             }
 
             // An installation has had its own repair, and a user who reboots a machine is there to look at it.
             var isRepairDue = work.Mode is PatchMode.Apply
                 ? work.Evidence?.Repair is { IsPostponed: true }
                 : work.Origin is not OperationOrigin.Person;
-            return marked with { Since = now, Problem = Bounded(work.Failure?.Message), IsRepairDue = isRepairDue };
+            return marked with
+            {
+                Since = now,
+                Problem = Bounded(work.Failure?.Message),
+                IsRepairDue = isRepairDue,
+                IsStillServing = failing.AreOnlyReloads(),
+                IsCleared = work.Evidence?.IsCleared() is true,
+            };
         }
 
         if (known is { IsWorse: true })
@@ -209,14 +238,21 @@ public static class WatchLedger
         return (work.Evidence?.Before ?? []).Any(probe => probe.Problem is not null && known.Probes.Contains(probe.Name));
     }
 
-    private static UpdateWatch Of(OperationRecord work, DateTimeOffset now) =>
-        new(work.Id, now, now, []) { IsOfRestart = InstallsNothing(work), IsAfterRun = work.IsCheckOfRun };
+    private static UpdateWatch Of(OperationRecord work, DateTimeOffset now) => new(work.Id, now, now, [])
+    {
+        IsOfRestart = InstallsNothing(work),
+        IsAfterRun = work.IsCheckOfRun,
+        HasBooted = BootLedger.IsBoot(work),
+    };
 
     private static bool InstallsNothing(OperationRecord work) =>
         work.Mode is not PatchMode.Apply || work.Findings is { Packages: [], Removed: [], Failed: [], Error: null };
 
-    private static UpdateWatch Join(UpdateWatch known, OperationRecord work) =>
-        known with { Joined = [.. (known.Joined ?? []).Append(work.Id).TakeLast(MostJoined)] };
+    private static UpdateWatch Join(UpdateWatch known, OperationRecord work) => known with
+    {
+        Joined = [.. (known.Joined ?? []).Append(work.Id).TakeLast(MostJoined)],
+        HasBooted = known.HasBooted || BootLedger.IsBoot(work),
+    };
 
     private static UpdateWatch? AfterLook(UpdateWatch known, OperationRecord look, DateTimeOffset now)
     {
@@ -236,10 +272,15 @@ public static class WatchLedger
 
         if (known.IsRepaired && failing.Any(probe => probe.Problem is not FollowUpComparison.JustStarted))
         {
-            return known with { LookAt = now, IsRepaired = false, IsRepairDue = known.Repairs < MostRepairs };
+            return Reassess(known, failing) with { LookAt = now, IsRepaired = false, IsRepairDue = known.Repairs < MostRepairs };
         }
 
-        if (known.IsWorse || (failing.FindSilence() is not null && now - known.Since < SilentFor))
+        if (known.IsWorse)
+        {
+            return Reassess(again, failing);
+        }
+
+        if (failing.FindSilence() is not null && now - known.Since < SilentFor)
         {
             return again;
         }
@@ -258,7 +299,25 @@ public static class WatchLedger
             Probes = names,
             Problem = Bounded(problem),
             IsRepairDue = true,
+            IsStillServing = failing.AreOnlyReloads(),
             Repairs = known.IsAfterRun ? 1 : 0,
+        };
+    }
+
+    // A service that could not reload goes down at its next restart. One that has only just started shows nothing yet.
+    private static UpdateWatch Reassess(UpdateWatch known, IReadOnlyList<ProbeResult> failing)
+    {
+        var certain = failing.Where(probe => probe.Problem is not FollowUpComparison.JustStarted).ToArray();
+        var hasChanged = known.IsStillServing ? certain.Length > 0 && !certain.AreOnlyReloads() : failing.AreOnlyReloads();
+        if (!hasChanged)
+        {
+            return known;
+        }
+
+        return known with
+        {
+            IsStillServing = !known.IsStillServing,
+            Problem = Bounded($"Health checks fail: {CheckText.Summarize(certain)}."),
         };
     }
 

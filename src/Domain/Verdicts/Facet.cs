@@ -12,6 +12,10 @@ public sealed record Facet(FacetState State, string Code, string Summary, string
     /// <summary>True when a person has something to do.</summary>
     [JsonIgnore]
     public bool NeedsWork => State is FacetState.NeedsWork or FacetState.Urgent;
+
+    /// <summary>True when a reboot, or a restart of services, is what it needs.</summary>
+    [JsonIgnore]
+    public bool NeedsRestart => Code is FacetCode.RestartNeeded or FacetCode.OldCode;
 }
 
 /// <summary>The facets of one machine.</summary>

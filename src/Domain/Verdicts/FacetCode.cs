@@ -91,6 +91,14 @@ public static class FacetCode
     /// <remarks>Restart it. For the hosts of a cluster, start a rolling update.</remarks>
     public const string RestartNeeded = "restart-needed";
 
+    /// <summary>The facet Restart is urgent: the kernel of a node's next boot is not complete, so the node may not come back.</summary>
+    /// <remarks>Remove that kernel with <c>nannyctl revert-kernel</c>.</remarks>
+    public const string Unbootable = "unbootable";
+
+    /// <summary>The facet Restart needs work: a node has a newer kernel than the one that is pinned, so its fixes are not booted.</summary>
+    /// <remarks>Unpin the kernel, or remove the newer one with <c>nannyctl revert-kernel</c>.</remarks>
+    public const string KernelPinned = "kernel-pinned";
+
     /// <summary>The facet Restart or Vulnerabilities needs work: services or programs still run the code from before an update.</summary>
     /// <remarks>Restart the services that it names. For those that are never restarted alone, restart the machine.</remarks>
     public const string OldCode = "old-code";

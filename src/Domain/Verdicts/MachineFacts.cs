@@ -63,6 +63,9 @@ public sealed record RestartFacts(bool? Runs, bool? RebootRequired, OldCode? Old
     /// <summary>True for a Proxmox VE host, whose services are never restarted one by one.</summary>
     public bool IsHost { get; init; }
 
+    /// <summary>What a node's boot loader will start; null for any other machine, and when its agent doesn't say.</summary>
+    public BootSeen? Boot { get; init; }
+
     /// <summary>When the machine started, by its host's clock; null when not known.</summary>
     public DateTimeOffset? StartedAt { get; init; }
 

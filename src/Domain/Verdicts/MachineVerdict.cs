@@ -104,6 +104,12 @@ public static class MachineVerdict
             return Unseen("No agent reports what runs on it now.");
         }
 
+        if (facts.Boot is { Fault: { } fault, Kernel: var next })
+        {
+            var warning = $"Don't reboot this node. It would start kernel {next}, but {fault}. Remove that with nannyctl revert-kernel.";
+            return new(FacetState.Urgent, FacetCode.Unbootable, "may not boot", warning);
+        }
+
         if (facts.RebootRequired is true)
         {
             var why = facts.RebootReason ?? "an update requires it";
@@ -113,6 +119,18 @@ public static class MachineVerdict
         if (facts.OldCode is { } old && old.Services.Count + old.Others.Count > 0)
         {
             return OfOldCode(old, facts.IsHost);
+        }
+
+        if (facts.Boot?.FindKernelAbovePin() is { } newer)
+        {
+            var reason = $"Kernel {facts.Boot.OwnersPin} is pinned, so the fixes in {newer} are not booted. "
+                + "To end the pin, run on the node: proxmox-boot-tool kernel unpin";
+            return new(FacetState.NeedsWork, FacetCode.KernelPinned, "older kernel pinned", reason);
+        }
+
+        if (facts.Boot?.Unknown is { } unread)
+        {
+            return Unseen($"It is not known which kernel it would boot: {unread}.");
         }
 
         if (facts.OldCode is null)

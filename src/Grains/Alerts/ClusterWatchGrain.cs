@@ -4,10 +4,13 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
+using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
@@ -52,7 +55,8 @@ public sealed record ClusterFindings(IReadOnlyList<Alert> Present, IReadOnlyList
 
 [GrainType("cluster-watch")]
 internal sealed partial class ClusterWatchGrain(
-    IComplianceHistory history, IFindingHistory findings, TimeProvider clock, ILogger<ClusterWatchGrain> logger) : Grain, IClusterWatchGrain
+    IComplianceHistory history, IFindingHistory findings, PatchSettings settings, TimeProvider clock, ILogger<ClusterWatchGrain> logger)
+    : Grain, IClusterWatchGrain
 {
     private const int RunsAsked = 3;
     private static readonly TimeSpan RecordAgainAfter = TimeSpan.FromSeconds(30);
@@ -97,7 +101,8 @@ internal sealed partial class ClusterWatchGrain(
         recorder ??= new(id, findings, GrainFactory, clock);
         var exploited = await SearchHoles(recorder, WatchedFindings.Of(cluster, roster), isPartial, search.Now);
         var isRecording = !recording.IsCompleted;
-        var alerts = new FleetAlerts(cluster, roster, search.Limits) { IsPartial = isPartial };
+        var repairs = await ListComingRepairs(cluster, search.Now);
+        var alerts = new FleetAlerts(cluster, roster, search.Limits) { IsPartial = isPartial, ComingRepairs = repairs };
         var failures = search.Failures.Select(alerts.OfFailure).Concat(alerts.StillUndone(search.Open));
         var isRestarting = search.Campaigns
             .Any(campaign => campaign.Status is CampaignStatus.Running || HandOver.NodeOf(campaign) is not null);
@@ -110,6 +115,7 @@ internal sealed partial class ClusterWatchGrain(
             .. search.Campaigns.Select(alerts.OfHeldHost).OfType<Alert>(),
             .. search.Campaigns.Select(campaign => alerts.OfPaused(campaign, search.Now)).OfType<Alert>(),
             .. alerts.OfWorse(),
+            .. alerts.OfNextBoots(search.Holds, search.Groups.Rules, search.Campaigns, search.Now),
             .. failures.Select(alert => UndoneAlerts.WithHolds(alert, search.Holds, search.Now)),
             .. alerts.OfUpdatesAndVerdicts(pending, await ReadCures(id, alerts, search), search.Open, search.Now),
             .. alerts.OfExploited(exploited, search.Open),
@@ -155,6 +161,25 @@ internal sealed partial class ClusterWatchGrain(
         {
             Cluster = cluster,
         };
+
+    private async Task<List<JobId>> ListComingRepairs(ClusterView cluster, DateTimeOffset now)
+    {
+        var updates = new List<JobId>();
+        foreach (var node in cluster.Nodes)
+        {
+            var host = new Target(cluster.Id, cluster.Name, node, Guest: null);
+            var watched = (node.Guests ?? []).Where(guest => guest.Updates.Watch is not null);
+            foreach (var machine in watched.Select(guest => host with { Guest = guest }).Append(host))
+            {
+                if (await GrainFactory.WillRepair(settings, machine, now))
+                {
+                    updates.Add(FollowUpProbes.WatchOf(machine)!.Update);
+                }
+            }
+        }
+
+        return updates;
+    }
 
     // The search has only numbers of updates. Their names are read for the few machines that need them.
     private async Task<IEnumerable<OpenUpdates>> BesideUndone(FleetAlerts alerts, ClusterSearch search)

@@ -112,6 +112,13 @@ internal sealed partial class WatchGrain(
         return Task.FromResult(status);
     }
 
+    private static Alert Shorten(Alert alert) => alert with
+    {
+        Text = Message.Line(alert.Text, LongestText),
+        Cause = alert.Cause is null ? null : Message.Line(alert.Cause, LongestText),
+        ClusterName = alert.ClusterName is null ? null : Message.Line(alert.ClusterName, LongestText),
+    };
+
     private async Task Evaluate(DateTimeOffset now)
     {
         var settings = await GrainFactory.Alerting().Get();
@@ -124,7 +131,7 @@ internal sealed partial class WatchGrain(
         await SearchServer(search, settings, now);
         await SearchClusters(search, fleet, settings, failures, now);
 
-        Alert[] present = [.. search.Present.Select(alert => alert with { Text = Message.Line(alert.Text, LongestText) })];
+        Alert[] present = [.. search.Present.Select(Shorten)];
         var findings = new AlertFindings(present, search.CannotResolve);
         var next = AlertMachine.Step(known, timers.Since, findings, settings.Mutes.Values, now, () => Ulid.NewUlid(now).ToString());
         if (next.Changed is not [])

@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -25,6 +26,28 @@ internal sealed class CampaignGroups(ClusterId cluster, IGrainFactory grains)
         var limited = (await OfGuests(rules))
             .ToDictionary(one => one.Key, IReadOnlyList<Group> (one) => [.. rules.Limited(one.Value)]);
         return picture with { Groups = new(limited) };
+    }
+
+    /// <summary>Adds the nodes' holds, if the next boot of one would start another kernel.</summary>
+    public async Task<ClusterPicture> WithHolds(ClusterPicture picture)
+    {
+        if (picture.Nodes.All(
+            node => node.Boot is null || (node.Boot.Kernel == node.KernelRunning && node.KernelNewest == node.KernelRunning)))
+        {
+            return picture;
+        }
+
+        var rules = await grains.ReadGroups();
+        var members = rules.All.Any(group => group.HeldPackages is { Count: > 0 }) ? await grains.ReadMembers(rules, [cluster]) : [];
+        var nodes = new List<NodePicture>();
+        foreach (var node in picture.Nodes)
+        {
+            var own = await grains.ExceptionsFor(new(cluster, null, node.Node));
+            var groups = members.Where(member => member.Target.Id == node.Agent?.Value).SelectMany(member => member.Groups);
+            nodes.Add(node with { Holds = [.. own.Select(hold => hold.ToApplied()), .. rules.Holds(groups)] });
+        }
+
+        return picture with { Nodes = nodes };
     }
 
     /// <summary>Adds the guests' updates that are not known to be good yet, if our snapshots keep a guest from moving.</summary>

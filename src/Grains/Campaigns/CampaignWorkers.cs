@@ -45,9 +45,10 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
         if (await Operation(work).Get() is not { } operation)
         {
-            // It may still wait for its guest's update, and nobody asks for it any more.
-            var isGivenUp = isLate && work.Kind is NodeWork.RemoveSnapshots;
-            return isGivenUp ? new(false, "The removal has not begun in time.") { ChangedNothing = true } : null;
+            // It may still wait for its guest's update or its node's check, and nobody asks for it any more.
+            var isGivenUp = isLate && work.Kind is NodeWork.RemoveSnapshots or NodeWork.PatchNode;
+            var what = work.Kind is NodeWork.PatchNode ? "update" : "removal";
+            return isGivenUp ? new(false, $"The {what} did not start within its time limit.") { ChangedNothing = true } : null;
         }
 
         if (isLate && operation.Status is OperationStatus.Pending)
@@ -88,6 +89,9 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
                 break;
             case NodeWork.Reboot or NodeWork.RestartCeph when await HasConflict(WorkType.Restart, work):
                 break; // a person restarts another host, which for some seconds still seems to be well
+            case NodeWork.Reboot or NodeWork.RemoveKernel when campaign.Order!.RemoveKernel is not null:
+                await HoldAndRevertKernel(campaign, work, picture, now);
+                break;
             default:
                 Take(work, (await grains.Queue(CampaignJobs.Of(cluster, campaign, work, picture, now))).Refusal);
                 break;
@@ -98,6 +102,15 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
     public Task Cancel(CampaignWork work) => work.Kind is NodeWork.PatchGuests
         ? grains.GetGrain<IBatchGrain>(work.Job.Value).Cancel()
         : grains.GetGrain<INodeGrain>(new NodeKey(cluster, work.Via).ToString()).Cancel(work.Job);
+
+    private async Task HoldAndRevertKernel(CampaignState campaign, CampaignWork work, ClusterPicture picture, DateTimeOffset now)
+    {
+        var entry = CampaignJobs.Of(cluster, campaign, work, picture, now);
+        var hold = RollbackHolds.OfRevertedKernels(
+            entry.Operation, KernelReverts.ListRemoved(campaign.Order!, picture.Find(work.Via)), now);
+        var notHeld = hold is null ? null : (await grains.GetHolds().Add(hold)).Refusal;
+        Take(work, notHeld ?? (await grains.Queue(entry)).Refusal);
+    }
 
     private async Task RemoveSnapshots(CampaignState campaign, CampaignWork work, ClusterPicture picture, DateTimeOffset now)
     {
@@ -159,11 +172,67 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
                 return;
             }
 
-            order = pinned.Value;
+            var renewed = campaign.Order.AcceptNewerVersions
+                ? await RenewPlan(campaign.Order, work, pinned.Value, target, picture, now)
+                : pinned.Value;
+            if (renewed is null)
+            {
+                return;
+            }
+
+            order = renewed;
         }
 
         var entry = await grains.PreparePatch(settings, work.Job, target, order, now);
+        if (entry.Value is { Job: PatchHost { DebianSecurity: true } job } prepared && DebianFixes.LeaderOf(campaign).Node != work.Via)
+        {
+            var ofLeader = await ListInstallations(picture.Find(DebianFixes.LeaderOf(campaign).Node)?.Agent);
+            entry = prepared with { Job = DebianFixes.FollowLeader(job, ofLeader, now) };
+        }
+
         Take(work, entry.IsRefused ? entry.Refusal : (await grains.Queue(entry.Value)).Refusal);
+    }
+
+    // Checks the node again, and pins the update to that check if the approval covers it. Null while it runs, and when the work has ended.
+    private async Task<PatchOrder?> RenewPlan(
+        CampaignOrder campaign, CampaignWork work, PatchOrder approved, Target target, ClusterPicture picture, DateTimeOffset now)
+    {
+        var id = work.Job.Derive("check");
+        if (await grains.GetGrain<IOperationGrain>(id.Value).Get() is not { } check)
+        {
+            var asked = approved with { Mode = PatchMode.DryRun, Plan = null, Campaign = null };
+            var entry = await grains.PreparePatch(settings, id, target, asked, now);
+            Take(work, entry.IsRefused ? entry.Refusal : (await grains.Queue(entry.Value)).Refusal);
+            return null;
+        }
+
+        if (!check.Status.IsFinal())
+        {
+            return null;
+        }
+
+        var pinned = approved.HeldTo(id, check, target.Id);
+        if (pinned.IsRefused)
+        {
+            Take(work, check.Failure ?? pinned.Refusal);
+            return null;
+        }
+
+        var plan = await grains.GetGrain<IOperationGrain>(approved.Plan!.Operation.Value).Get();
+        if (NewerVersions.FindExcess(campaign, work.Via, plan!.Findings!, check.Findings!, picture.Find(work.Via)) is { } excess)
+        {
+            refused[work.Job] = new(false, excess) { ChangedNothing = true, IsUnapproved = true };
+            return null;
+        }
+
+        return pinned.Value;
+    }
+
+    private async Task<IReadOnlyList<OperationRecord>> ListInstallations(AgentId? node)
+    {
+        const int Recent = 20;
+        var query = new OperationQuery(OperationKind.Patch, 0, Recent) { Target = $"{node}", Mode = PatchMode.Apply };
+        return node is null ? [] : (await grains.GetGrain<IOperationsGrain>(0).List(query)).Operations;
     }
 
     private async Task PatchGuests(CampaignState campaign, CampaignWork work, DateTimeOffset now)

@@ -64,8 +64,9 @@ internal sealed partial class ClusterPatchOrchestrator(
     public async Task<CampaignPlan> Plan(CampaignOrder order)
     {
         var seen = order.MayStopCeph() ? await GrainFactory.PictureForTakeDown(Id, order.Nodes, clock) : await Cluster.Picture(pace: null);
-        var picture = await Groups.WithWatches(await Groups.Into(seen.Picture));
+        var picture = await Groups.WithHolds(await Groups.WithWatches(await Groups.Into(seen.Picture)));
         var plan = CampaignPlan.Of(order, picture, seen.ServerOn, clock.GetUtcNow());
+        order = order.RemoveKernel is null ? order : plan.Order; // "newest" is a release by now
         plan = plan.WithForecasts(await Task.WhenAll(plan.Nodes.Select(node => WithForecast(order, node, picture))), picture);
         if (order.Guests is GuestsFirst.None)
         {
@@ -89,7 +90,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         }
 
         // While one is under way it is refused whatever its plan, and the turns of that one wait for no agent.
-        var plan = stored.State.IsOver ? await Plan(order) : new(order, [], null, null);
+        var plan = stored.State.IsOver || KernelReverts.CanTakeOver(stored.State, order) ? await Plan(order) : new(order, [], null, null);
         if (stored.State.IsOver)
         {
             await Store(await Probes.Look(stored.State, clock.GetUtcNow())); // once queued, they mark their guests by themselves
@@ -104,6 +105,13 @@ internal sealed partial class ClusterPatchOrchestrator(
         }
 
         await Arm();
+        if (outcome.Value.Id == before.Id)
+        {
+            await Store(outcome.Value); // the revert of a kernel has taken over the halted one
+            StartTimer();
+            return stored.State;
+        }
+
         await Store(outcome.Value with { Probing = await GrainFactory.AreAllSilosUpgraded() ? new() : null });
         Log.Started(logger, this.GetPrimaryKeyString(), id, order.RequestedBy, plan.Nodes.Count);
         StartTimer(); // it runs now, whether or not history can be written
@@ -324,7 +332,7 @@ internal sealed partial class ClusterPatchOrchestrator(
     /// <returns>Whether something has ended at once, so that more can be taken.</returns>
     private async Task<bool> TakeSteps()
     {
-        var picture = await Groups.Into((await Cluster.Picture(CampaignReports.Pace)).Picture);
+        var picture = await Groups.WithHolds(await Groups.Into((await Cluster.Picture(CampaignReports.Pace)).Picture));
         if (stored.State.Order is { RemoveSnapshots: true })
         {
             picture = await Groups.WithWatches(picture);
@@ -406,7 +414,8 @@ internal sealed partial class ClusterPatchOrchestrator(
 
         foreach (var work in node.Work.Where(work => work.End is null))
         {
-            var isLate = now >= node.Deadline || (campaign.Status is CampaignStatus.Aborting && work.Kind is NodeWork.RemoveSnapshots);
+            var mayBeUnasked = work.Kind is NodeWork.RemoveSnapshots or NodeWork.PatchNode;
+            var isLate = now >= node.Deadline || (campaign.Status is CampaignStatus.Aborting && mayBeUnasked);
             if (await Workers.End(work, isLate, isOnWayHome: node.Step is NodeStep.GuestsHome) is { } end)
             {
                 campaign = CampaignMachine.Ended(campaign, work.Job, GuestSkips.WithoutForeseen(campaign.Order!, end));

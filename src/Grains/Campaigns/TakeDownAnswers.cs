@@ -45,6 +45,22 @@ public static class TakeDownAnswers
                 .Discover(new(Vmid: null) { HostOnly = true, ForTakeDown = true });
     }
 
+    /// <summary>Says why packages must not be reverted on a node now; null when its cluster has quorum and HA is healthy.</summary>
+    public static async Task<Domain.Refusal?> RefuseRevert(
+        this IGrainFactory grains, ClusterId cluster, NodeName node, CampaignState campaign, TimeProvider clock)
+    {
+        var picture = (await grains.GetGrain<IClusterGrain>(cluster.Value).Picture(pace: null)).Picture;
+        if (picture.Nodes.Count < 2)
+        {
+            return null;
+        }
+
+        picture = await grains.AwaitReports(cluster, picture, picture.Nodes, takenDown: null, clock);
+        var gates = Gates.BeforeRevert(campaign, node, picture, clock.GetUtcNow());
+        const string Why = "A revert restarts Proxmox's services, so it needs quorum and healthy HA.";
+        return gates.Hold() ? null : new(RestartGates.NotReady, $"Nothing was reverted. {gates.Reasons()} {Why}");
+    }
+
     /// <summary>Has a node report now; null when it does not within <see cref="MaxWait"/>.</summary>
     internal static async Task<NodePicture?> NewReportOf(this IGrainFactory grains, ClusterId cluster, NodeName node, TimeProvider clock)
     {

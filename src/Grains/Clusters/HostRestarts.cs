@@ -136,14 +136,15 @@ public static class HostRestarts
             return [];
         }
 
-        var picture = (await grains.GetGrain<IClusterGrain>(restart.Cluster.Value).Picture(pace: null)).Picture;
+        var groups = new CampaignGroups(restart.Cluster, grains);
+        var picture = await groups.WithHolds((await grains.GetGrain<IClusterGrain>(restart.Cluster.Value).Picture(pace: null)).Picture);
         var isSingle = !RestartGates.Apply(picture);
         if (isSingle && RestartGates.OfSingleHost(picture) is [])
         {
             return [];
         }
 
-        picture = await grains.AwaitReports(restart.Cluster, picture, picture.Nodes, restart.Node, clock);
+        picture = await groups.WithHolds(await grains.AwaitReports(restart.Cluster, picture, picture.Nodes, restart.Node, clock));
         if (isSingle)
         {
             return RestartGates.OfSingleHost(picture); // a person may have repaired it since that report

@@ -9,7 +9,7 @@ namespace NannyOrleans.Grains.Dependencies;
 /// <summary>Tells the agent about the providers of a job's guest, as they are when the job is sent.</summary>
 public sealed class JobProviders(IGrainFactory grains, IOperationHistory history, DependencyCache cache, TimeProvider clock)
 {
-    /// <summary>Returns the job with its guest's providers; the same job when it runs no health checks or no provider is known.</summary>
+    /// <summary>Adds the guest's providers to a job with health checks, and what its dependents have against an isolation.</summary>
     public async Task<Job> AddTo(Job job, OperationRecord operation)
     {
         var comparesHealth = job is PatchJob or RebootGuest or RebootHost or LookAgain or Diagnose;
@@ -20,6 +20,12 @@ public sealed class JobProviders(IGrainFactory grains, IOperationHistory history
 
         var now = clock.GetUtcNow();
         var guests = await cache.Get(grains, operation.Cluster);
+        if (job is PatchJob { Target: not null } && order.Policy.Isolate is true)
+        {
+            order = order with { IsolationObstacle = guests.FindIsolationObstacle(operation.Target) };
+            job = job with { Protection = order };
+        }
+
         var providers = await new ProviderReader(grains, history).Read(guests, operation.Target, now);
         if (providers is [])
         {

@@ -35,6 +35,11 @@ internal sealed class PackageExceptionsGrain(
 
     public async Task Release(OperationRecord check)
     {
+        if (check.Work is WorkKind.Revert)
+        {
+            await Store(RollbackHolds.ReleaseCleared(stored.State.Exceptions, check));
+        }
+
         if (RollbackHolds.MayShowInstalled(check))
         {
             await ReleaseInstalled(check, check.Findings!.InstalledList!);

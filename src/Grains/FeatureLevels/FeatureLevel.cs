@@ -10,7 +10,7 @@ public static class FeatureLevel
     public const int Unnamed = 1;
 
     /// <summary>The level of this release.</summary>
-    public const int Own = 3;
+    public const int Own = 4;
 
     private const string Key = "feature-level";
 

@@ -36,7 +36,8 @@ internal sealed partial class BadUpdateHolds(IGrainFactory grains, TimeProvider 
         {
             await Hold(RollbackHolds.OfFailedKernel(ended, clock.GetUtcNow()), ended, restoredAs: null);
         }
-        else if (ended.Evidence is { } evidence && (evidence.BlamesUpdate() || ended.HasUndoneProject()))
+        else if (ended.Evidence is { } evidence
+            && (evidence.BlamesUpdate() || evidence.FailedKernel is not null || ended.HasUndoneProject()))
         {
             await Hold(entry.Hold, ended, evidence.RestoredAs);
         }

@@ -12,19 +12,23 @@ internal sealed class HoldReleases(NodeLedgers ledgers, IGrainFactory grains)
     /// <summary>Releases the packages for which a task has found a newer version, or which a person has installed anyway.</summary>
     public async Task ReleaseAfterTask(OperationRecord ended)
     {
-        if (HeldVersions.Watches(ended) || RollbackHolds.MayShowInstalled(ended))
+        if (HeldVersions.Watches(ended) || RollbackHolds.MayShowInstalled(ended) || RollbackHolds.ListCleared(ended).Length > 0)
         {
             await grains.GetHolds().Release(ended);
         }
 
-        // A repair has found the cause, so the hold on the whole update has had its use.
+        // A repair has found the cause, so the holds on the whole update and on other suspects are no longer needed.
         if (ended is { Work: WorkKind.Revert, Follows: { } update, Evidence.Repair: { IsHealthy: true, Reverted: [_, ..] } })
         {
-            var id = ExceptionId.Parse(update.Value);
-            var holds = await grains.GetHolds().For(ExceptionTarget.Of(ended));
-            if (holds.Any(hold => hold.Id == id && hold.Cause is HoldCause.StillInstalled))
+            var watch = ended.Origin is OperationOrigin.Automatic ? (await ledgers.Read(ended)).Patches?.Watch : null;
+            var suspected = (watch?.Updates ?? []).Append(update).Select(id => id.Value).ToHashSet();
+            var mistaken = LateRepairs.ListMistakenRepairs(watch, update).Select(id => id.Value).ToHashSet();
+            foreach (var hold in await grains.GetHolds().For(ExceptionTarget.Of(ended)))
             {
-                await grains.GetHolds().Remove(id);
+                if (mistaken.Contains(hold.Id.Value) || (suspected.Contains(hold.Id.Value) && hold.Cause is HoldCause.StillInstalled))
+                {
+                    await grains.GetHolds().Remove(hold.Id);
+                }
             }
         }
     }

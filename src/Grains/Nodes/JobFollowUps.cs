@@ -4,6 +4,8 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Jobs;
 
@@ -18,6 +20,7 @@ internal sealed class JobFollowUps(
     HoldReleases releases,
     VmUpdateSteps vmSteps,
     Func<OutboxEntry, Task> enqueue,
+    IPackageLists lists,
     PatchSettings settings,
     IGrainFactory grains,
     TimeProvider clock)
@@ -55,6 +58,24 @@ internal sealed class JobFollowUps(
         }
     }
 
+    /// <summary>
+    /// Queues the check that blocks an undone version in a machine with unattended-upgrades, because the automatic check may wait for hours
+    /// behind backups. It must run before the ledger records the task, which drops the list of installed packages.
+    /// </summary>
+    public async Task BlockUndoneVersions(OperationRecord ended, JobReport report)
+    {
+        if (!VersionBlocks.MayBeOutdatedBy(ended) || !await HasUnattendedUpgrades(ended, report))
+        {
+            return;
+        }
+
+        var check = await grains.PrepareHoldCheck(settings, ended, clock.GetUtcNow());
+        if (check?.Job is PatchJob { BlockedVersions: not null })
+        {
+            await enqueue(check);
+        }
+    }
+
     /// <summary>Brings holds, a VM's restore points and the inventory up to date, once the ledger has the job's result.</summary>
     public async Task HandleResult(OutboxEntry entry, OperationRecord ended)
     {
@@ -89,5 +110,15 @@ internal sealed class JobFollowUps(
         {
             await enqueue(check);
         }
+    }
+
+    private async Task<bool> HasUnattendedUpgrades(OperationRecord ended, JobReport report)
+    {
+        var reported = ended.Kind is OperationKind.Patch ? PatchFindings.Read(report.StandardOutput, ended.Source)?.InstalledList : null;
+        var seen = (await ledgers.Read(ended)).Patches?.Installed?.Seen ?? [];
+        string[] ids = [.. seen.TakeLast(1).Select(list => list.Id).Append(reported).OfType<string>().Distinct()];
+        var texts = await lists.Read(ids);
+        return texts.Values.SelectMany(text => PackageListText.Read(text)?.Packages ?? [])
+            .Any(package => package.Name is VersionBlocks.Updater);
     }
 }

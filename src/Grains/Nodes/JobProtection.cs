@@ -30,10 +30,15 @@ internal sealed class JobProtection(
         var job = await CompleteOrder(entry);
         if (Capability.Has(inventory.Latest.Report, Capability.ClientChecks))
         {
-            return await providers.AddTo(job, entry.Operation);
+            job = await providers.AddTo(job, entry.Operation);
         }
 
-        return job.Protection is { } order ? job with { Protection = OlderAgents.RemoveUnknownChecks(order) } : job;
+        if (job.Protection is not { } order)
+        {
+            return job;
+        }
+
+        return job with { Protection = OlderAgents.RemoveUnknownChecks(order, name => Capability.Has(inventory.Latest.Report, name)) };
     }
 
     /// <summary>A reboot's operation stores no protection, but the ledger needs it to time the second health check.</summary>

@@ -53,6 +53,7 @@ internal sealed class JobResultRecorder(
         NodeLog.Ended(logger, store.Key, report.Id, operation.Status);
         await manifests.Publish(operation, report);
         await followUps.HandleHealthCheck(entry, operation);
+        await followUps.BlockUndoneVersions(operation, report);
         var taken = await ledgers.Record(await protection.AddToReboot(operation));
         await followUps.HandleResult(entry, operation);
         await rebootChecks.DropChecksIfNotStarted(entry, report);

@@ -75,7 +75,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
         var vmSteps = new VmUpdateSteps(store, connection, retry, grains, clock);
         var rebootChecks = new HostRebootChecks(store, inventory, grains, clock);
         var followUps = new JobFollowUps(
-            inventory, ledgers, connection, badUpdateHolds, releases, vmSteps, Enqueue, settings, grains, clock);
+            inventory, ledgers, connection, badUpdateHolds, releases, vmSteps, Enqueue, lists, settings, grains, clock);
         var protection = new JobProtection(key, inventory, ledgers, settings, providers, grains);
         results = new(store, ledgers, badUpdateHolds, manifests, vmSteps, rebootChecks, followUps, protection, grains, logger);
         rollbackRecovery = new(store, inventory, badUpdateHolds, results, grains, clock, logger);

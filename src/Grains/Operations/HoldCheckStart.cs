@@ -7,7 +7,7 @@ using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Grains.Operations;
 
-/// <summary>Prepares the routine check that decides whether a newer version releases a hold (<see cref="HeldVersions"/>).</summary>
+/// <summary>Prepares the routine check that may release a hold (<see cref="HeldVersions"/>), or blocks its versions in the guest.</summary>
 internal static class HoldCheckStart
 {
     /// <summary>Returns null if that check exists already, or can't run on the same node. The daily check then takes its place.</summary>

@@ -383,6 +383,12 @@ public static class OperationStart
             };
         }
 
-        return PatchEntries.Merge(DownloadRequests.WithDownloadFirst(entry, target), rules.Holds, rules.Groups.Rules.Holds(groups));
+        var held = PatchEntries.Merge(DownloadRequests.WithDownloadFirst(entry, target), rules.Holds, rules.Groups.Rules.Holds(groups));
+        if (held.IsRefused || ProtectionScopes.BlocksBadVersions(rules.Groups.Protections, target, groups) is not true)
+        {
+            return held;
+        }
+
+        return VersionBlocks.AddTo(held.Value);
     }
 }

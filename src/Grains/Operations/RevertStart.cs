@@ -17,7 +17,8 @@ namespace NannyOrleans.Grains.Operations;
 /// <summary>Prepares the reverts that users ask for, and starts the repair of a machine whose update has failed late.</summary>
 public static class RevertStart
 {
-    private const int UpdatesRead = 50;
+    // Five weeks of nightly updates, from several sources.
+    private const int UpdatesRead = 150;
 
     /// <summary>Lists the updates of a machine that can be reverted, newest first.</summary>
     public static async Task<RevertOption[]> ListRevertOptions(this IGrainFactory grains, Target machine, DateTimeOffset now)
@@ -66,12 +67,14 @@ public static class RevertStart
         if (FollowUpProbes.WatchOf(machine) is { IsWorse: true } watch)
         {
             var cause = await grains.GetGrain<IOperationGrain>(watch.Update.Value).Get();
+            var keptFor = TimeSpan.FromDays(Reverts.CountDays(machine, checks.Policy));
+            var mayHaveSnapshot = watch.Updates.Contains(option.Update.Id) || now - option.Update.ReportedAt < keptFor;
             checks = checks with
             {
                 Policy = FollowUpProbes.WithProbesOfToday(cause?.Protection, checks.Policy) with { Method = ProtectionMethod.None },
                 Before = cause?.Evidence?.Before ?? option.Update.Evidence?.Before,
                 Look = new(watch.Probes, IsWorse: false),
-                SnapshotAt = option.Update.Evidence?.Snapshot?.At,
+                SnapshotAt = mayHaveSnapshot ? option.Update.Evidence?.Snapshot?.At : null,
             };
         }
 
@@ -82,8 +85,7 @@ public static class RevertStart
     /// <summary>Queues the repair that a machine's ledger asks for. Returns false if there is none, and a health check is due.</summary>
     internal static async Task<bool> TryStartRepair(this IGrainFactory grains, PatchSettings settings, Target machine, DateTimeOffset now)
     {
-        if (FollowUpProbes.WatchOf(machine) is not { } watch || !watch.NeedsRepair(now) || FollowUpProbes.ShowsNothing(machine, watch)
-            || machine.IsHost || machine.Policy is not UpdatePolicy.Automatic || machine.Node.Means is not { Reverts: true })
+        if (FindDueRepair(machine, now) is not { } watch)
         {
             return false;
         }
@@ -95,12 +97,53 @@ public static class RevertStart
             return !known.Status.IsFinal() || now - known.ReportedAt < TimeSpan.FromMinutes(1);
         }
 
-        if (RevertOption.ChooseForRepair(await grains.ListRevertOptions(machine, now), watch) is not { } option)
+        var repair = await grains.PrepareRepair(settings, id, machine, watch, now);
+        return repair is not null && !(await grains.Queue(repair)).IsRefused;
+    }
+
+    /// <summary>True when <see cref="TryStartRepair"/> has a repair to start, or has started one that has not ended.</summary>
+    internal static async Task<bool> WillRepair(this IGrainFactory grains, PatchSettings settings, Target machine, DateTimeOffset now) =>
+        FindDueRepair(machine, now) is { } watch && await grains.PrepareRepair(settings, watch.Update, machine, watch, now) is not null;
+
+    private static UpdateWatch? FindDueRepair(Target machine, DateTimeOffset now)
+    {
+        if (FollowUpProbes.WatchOf(machine) is not { } watch || !watch.NeedsRepair(now) || FollowUpProbes.ShowsNothing(machine, watch)
+            || machine.Policy is not UpdatePolicy.Automatic || machine.Node.Means is not { Reverts: true })
         {
-            return false;
+            return null;
         }
 
-        var repair = await grains.PrepareRevert(settings, id, machine, option, option.OrderRepair(watch), FollowUpProbes.Automatic, now);
-        return !repair.IsRefused && !(await grains.Queue(repair.Value)).IsRefused;
+        return watch;
+    }
+
+    private static async Task<OutboxEntry?> PrepareRepair(
+        this IGrainFactory grains, PatchSettings settings, JobId id, Target machine, UpdateWatch watch, DateTimeOffset now)
+    {
+        var suspects = LateRepairs.ListSuspects(await grains.ListRevertOptions(machine, now), FollowUpProbes.LedgerOf(machine));
+        if (machine.IsHost)
+        {
+            // On a node, only the night's own Debian fixes are safe to revert without a user.
+            var fixes = Array.Find(suspects, option => option.Update.DebianSecurity && option.Update.Id == watch.Update);
+            return fixes is null ? null : await Prepare(fixes, fixes.OrderRepair(watch));
+        }
+
+        if (suspects.Length > 0)
+        {
+            var revert = await Prepare(suspects[0], suspects[0].OrderRepair(watch));
+            return revert is null ? null : revert with { Operation = revert.Operation with { HasOlderSuspect = suspects.Length > 1 } };
+        }
+
+        // An older agent goes on to run the script's survey, which a script without reverts would take for an installation.
+        var family = PatchRoutes.Of(machine).Value?.Family ?? PlatformFamily.Unknown;
+        var cause = await grains.GetGrain<IOperationGrain>(watch.Update.Value).Get();
+        if (!Reverts.IsSupported(family) || cause is null || !LateRepairs.MayOnlyRestart(watch, cause))
+        {
+            return null;
+        }
+
+        return await Prepare(new(cause, Packages: [], Until: null), new(id) { IsAutomatic = true, OnlyRestarts = true });
+
+        async Task<OutboxEntry?> Prepare(RevertOption option, RevertOrder order) =>
+            (await grains.PrepareRevert(settings, id, machine, option, order, FollowUpProbes.Automatic, now)).Value;
     }
 }

@@ -59,6 +59,9 @@ public enum FailureType
 
     /// <summary>A firewall chain has fewer rules than before.</summary>
     RulesLost,
+
+    /// <summary>A database is gone, or was replaced by one without its rows.</summary>
+    DataLost,
 }
 
 /// <summary>Why a health check failed. <see cref="CheckText"/> converts it to and from its released text.</summary>

@@ -62,6 +62,9 @@ public enum CheckType
     /// <summary>A service can start. This check fails from a failed restart until the service has started again.</summary>
     ServiceStart,
 
+    /// <summary>The last reload of a running service succeeded. Only present when it didn't, so that it never hides a crash.</summary>
+    ServiceReload,
+
     /// <summary>A TCP port is open.</summary>
     TcpPort,
 
@@ -97,6 +100,15 @@ public enum CheckType
 
     /// <summary>A device that a guest is given exists.</summary>
     GuestDevice,
+
+    /// <summary>An interface has a further static address. Programs add and remove these too, so only its loss at a boot counts.</summary>
+    SecondAddress,
+
+    /// <summary>An SQLite database has kept its rows during an update. Only the first observation lists the databases.</summary>
+    DatabaseFile,
+
+    /// <summary>Stands for a key with a pending change in Proxmox VE before a node's reboot. No observation has it.</summary>
+    PendingChange,
 }
 
 /// <summary>Identifies one health check of a machine. <see cref="CheckText"/> converts it to and from its released name.</summary>
@@ -105,6 +117,9 @@ public enum CheckType
 /// <param name="Port">The port; 0 when the type needs none.</param>
 public sealed record CheckId(CheckType Type, string Name = "", int Port = 0)
 {
+    /// <summary>The protocols of the databases that get a <see cref="CheckType.Greeting"/>. MariaDB speaks MySQL's.</summary>
+    public const string PostgreSql = "PostgreSQL", MySql = "MySQL";
+
     /// <inheritdoc cref="CheckType.Machine"/>
     public static CheckId Machine { get; } = new(CheckType.Machine);
 
@@ -144,9 +159,13 @@ public sealed record CheckId(CheckType Type, string Name = "", int Port = 0)
     /// <summary>True for a check that sends a request as a client would.</summary>
     public bool IsRequest => Type is CheckType.Site or CheckType.DnsServer or CheckType.DnsLookup or CheckType.Greeting;
 
+    /// <summary>True for the check that an SQL database accepts connections.</summary>
+    public bool IsDatabase => Type is CheckType.Greeting && Name is PostgreSql or MySql;
+
     /// <summary>True for a check of the machine's network configuration.</summary>
     public bool IsNetworkState =>
-        Type is CheckType.DefaultRoute or CheckType.Forwarding or CheckType.Address or CheckType.Route or CheckType.FirewallChain;
+        Type is CheckType.DefaultRoute or CheckType.Forwarding or CheckType.Address or CheckType.Route or CheckType.FirewallChain
+            or CheckType.SecondAddress;
 
     /// <summary>True for a check that only a Proxmox VE node has.</summary>
     public bool IsOfNode => Type is CheckType.WebInterface or CheckType.Storage or CheckType.NetworkPort or CheckType.CorosyncLink
@@ -158,8 +177,8 @@ public sealed record CheckId(CheckType Type, string Name = "", int Port = 0)
     /// <summary>The name of a systemd service without <c>.service</c>; null for any other check.</summary>
     public string? Service => Type is CheckType.Unit && Name.EndsWith(".service", StringComparison.Ordinal) ? Name[..^8] : null;
 
-    /// <summary>The unit that a <see cref="CheckType.ServiceStart"/> is about; any other check is about itself.</summary>
-    public CheckId Subject => Type is CheckType.ServiceStart ? Unit($"{Name}.service") : this;
+    /// <summary>The unit that a start or reload is about; any other check is about itself.</summary>
+    public CheckId Subject => Type is CheckType.ServiceStart or CheckType.ServiceReload ? Unit($"{Name}.service") : this;
 
     /// <summary>Identifies a unit by its full name. Names are cut so that the printed name has at most 100 characters.</summary>
     public static CheckId Unit(string name) => new(CheckType.Unit, PlainText.Of(name, 95));
@@ -172,6 +191,9 @@ public sealed record CheckId(CheckType Type, string Name = "", int Port = 0)
 
     /// <summary>Identifies the start of a service, named without <c>.service</c>.</summary>
     public static CheckId ServiceStart(string service) => new(CheckType.ServiceStart, service);
+
+    /// <summary>Identifies an SQLite database by the path at which its program sees it.</summary>
+    public static CheckId DatabaseFile(string path) => new(CheckType.DatabaseFile, PlainText.Of(path, 300));
 
     /// <summary>Identifies a TCP port.</summary>
     public static CheckId TcpPort(int port) => new(CheckType.TcpPort, Port: port);

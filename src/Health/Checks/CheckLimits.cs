@@ -24,6 +24,9 @@ public sealed class CheckLimits
     /// <summary>The most requests to named sites, and the most other requests.</summary>
     public const int MostRequests = 256;
 
+    /// <summary>The most SQLite databases.</summary>
+    public const int MostDatabases = 50;
+
     private const int MostNamed = 3;
     private const int MostLines = 12;
     private const int LongestName = 60;

@@ -49,6 +49,7 @@ public static class CheckText
         (CheckType.Container, "container "),
         (CheckType.Process, "process "),
         (CheckType.ServiceStart, "start of "),
+        (CheckType.ServiceReload, "reload of "),
         (CheckType.DnsLookup, "lookup of "),
         (CheckType.Address, "address "),
         (CheckType.Route, "route to "),
@@ -58,6 +59,9 @@ public static class CheckText
         (CheckType.CorosyncLink, "corosync link "),
         (CheckType.PciDriver, "driver of "),
         (CheckType.GuestDevice, "device "),
+        (CheckType.SecondAddress, "second address "),
+        (CheckType.DatabaseFile, "database "),
+        (CheckType.PendingChange, "pending change of "),
     ];
 
     private static readonly (CheckFailure Failure, string Text)[] FixedFailures =
@@ -77,6 +81,7 @@ public static class CheckText
         (new(FailureType.NotAccepting), "it does not accept connections"),
         (new(FailureType.Off), "it is off"),
         (new(FailureType.RulesLost), "it has lost rules"),
+        (new(FailureType.DataLost), "it has lost its data"),
         (new(FailureType.DnsStatus, Code: CheckFailure.ServerFailure), "status SERVFAIL"),
         (new(FailureType.DnsStatus, Code: CheckFailure.NoSuchName), "status NXDOMAIN"),
         (new(FailureType.DnsStatus, Code: CheckFailure.Refused), "status REFUSED"),
@@ -195,13 +200,16 @@ public static class CheckText
             (CheckType.UdpPort, FailureType.Gone) => $"UDP port {id.Port} was closed",
             (CheckType.Unit, FailureType.Gone) => $"{id.Name} stopped running",
             (CheckType.Unit, FailureType.Failed) => $"{id.Name} {failure}",
+            (CheckType.ServiceReload, _) => $"{id.Name} is still running, but could not reload its code or configuration",
             (CheckType.Container, FailureType.Gone) => $"{id} stopped running",
             (CheckType.Container, FailureType.Failed) => failure!.Detail is "unhealthy" ? $"{id} is unhealthy" : $"{id} {failure}",
             (CheckType.Docker, FailureType.Gone) => "the Docker engine stopped running",
             (CheckType.Site or CheckType.DnsServer, _) or (CheckType.Greeting, FailureType.NoAnswer) => $"the {id} stopped answering",
             (CheckType.DnsLookup, _) => $"the DNS server stopped resolving {id.Name}",
             (CheckType.Forwarding, _) => $"{id} is off",
-            (CheckType.DefaultRoute or CheckType.Address or CheckType.Route, FailureType.Gone) => $"the {id} is gone",
+            (CheckType.DefaultRoute or CheckType.Address or CheckType.SecondAddress or CheckType.Route, FailureType.Gone) =>
+                $"the {id} is gone",
+            (CheckType.DatabaseFile, FailureType.DataLost) => $"the {id} has lost its data",
             (CheckType.FirewallChain, FailureType.Gone or FailureType.RulesLost) => $"the {id} has lost rules",
             (CheckType.WebInterface, FailureType.NoAnswer) => "the web interface stopped answering",
             (CheckType.Storage or CheckType.NetworkPort or CheckType.CorosyncLink or CheckType.GuestDevice, FailureType.Gone) =>

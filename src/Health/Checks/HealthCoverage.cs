@@ -31,6 +31,7 @@ public sealed record HealthCoverage(IReadOnlyList<string> Checked, IReadOnlyList
         Add(lines, "Open ports", passed.Where(result => result.Id.IsPort).Select(result => NamePort(result.Id)));
         Add(lines, "Sites", FindIds(passed, CheckType.Site).Select(NameSite));
         Add(lines, "Greetings", FindIds(passed, CheckType.Greeting).Select(id => $"{id.Name} on port {id.Port}"));
+        Add(lines, "SQLite databases", FindIds(passed, CheckType.DatabaseFile).Select(id => id.Name));
         Add(lines, "Lookups at its DNS server", passed.Select(NameQuery));
         Add(lines, "Network", passed.Select(NameNetworkState));
         Add(lines, "Firewall chains", FindIds(passed, CheckType.FirewallChain).Select(id => id.Name));

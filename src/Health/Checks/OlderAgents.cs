@@ -16,26 +16,36 @@ public static class OlderAgents
             return Capability.ClientChecks;
         }
 
+        if (id.IsDatabase || id.Type is CheckType.ServiceReload)
+        {
+            return Capability.ServiceChecks;
+        }
+
         return id.Type switch
         {
             CheckType.Site or CheckType.DnsServer or CheckType.Forwarding => Capability.AnswerProbes,
             CheckType.Boot or CheckType.DnsLookup or CheckType.Greeting => Capability.ClientChecks,
             CheckType.Address or CheckType.Route or CheckType.FirewallChain => Capability.ClientChecks,
+            CheckType.SecondAddress or CheckType.DatabaseFile or CheckType.PendingChange => Capability.ServiceChecks,
             _ => null,
         };
     }
 
-    /// <summary>Removes the earlier results that an agent without <see cref="Capability.ClientChecks"/> would report as gone.</summary>
-    public static ProtectionOrder RemoveUnknownChecks(ProtectionOrder order)
+    /// <summary>Removes the earlier results that an agent would report as gone, because it can't repeat them.</summary>
+    public static ProtectionOrder RemoveUnknownChecks(ProtectionOrder order, Func<string, bool> hasCapability)
     {
-        if (order.Before is null)
+        if (order.Before is null || order.Before.All(IsKnown))
         {
             return order;
         }
 
-        return order with { Before = [.. order.Before.Where(result => IsKnown(result.ToCheck()))] };
-    }
+        return order with { Before = [.. order.Before.Where(IsKnown)] };
 
-    private static bool IsKnown(HealthResult result) =>
-        FindCapability(result.Id) is not Capability.ClientChecks && result.Owner is not { IsUserUnit: true };
+        bool IsKnown(ProbeResult probe)
+        {
+            var result = probe.ToCheck();
+            var needed = result.Owner is { IsUserUnit: true } ? Capability.ClientChecks : FindCapability(result.Id);
+            return needed is null or Capability.AnswerProbes || hasCapability(needed);
+        }
+    }
 }

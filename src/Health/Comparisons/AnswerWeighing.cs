@@ -12,7 +12,7 @@ internal sealed class AnswerWeighing(
 
     public List<Finding> Weigh(List<Finding> findings)
     {
-        var others = findings.FindAll(finding => !finding.Result.IsBadAnswer);
+        var others = findings.FindAll(finding => !finding.Result.IsBadAnswer && finding.Id.Type is not CheckType.ServiceReload);
         var isProxyWorking = IsProxyWorking(findings);
         return findings.ConvertAll(finding =>
         {

@@ -1,6 +1,7 @@
 using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Health.Comparisons;
 
@@ -27,9 +28,12 @@ public static class EvidenceVerdicts
         return failed.ToChecks().All(result => result.Id != CheckId.Machine && reproduced.Contains(result.Id.Subject));
     }
 
-    /// <summary>True when the guest was rolled back and is now broken in another way.</summary>
-    public static bool IsStillWrong(this Evidence evidence) =>
-        evidence is { RolledBack: true, StillFailing: [_, ..] } && !evidence.IsCleared();
+    /// <summary>True when checks fail after the rollback, whether or not the update is to blame.</summary>
+    public static bool FailsAfterRollback(this Evidence evidence) => evidence is { RolledBack: true, StillFailing: [_, ..] };
+
+    /// <summary>True when all failures are reloads, so that the old processes are still serving.</summary>
+    public static bool AreOnlyReloads(this IReadOnlyList<ProbeResult>? failed) =>
+        failed is [_, ..] && failed.All(probe => probe.IsOfType(CheckType.ServiceReload));
 
     /// <summary>True when the update's packages are to be held.</summary>
     public static bool BlamesUpdate(this Evidence evidence)
@@ -44,7 +48,7 @@ public static class EvidenceVerdicts
             return true;
         }
 
-        return evidence.LeavesWorse() && !evidence.InDoubt && evidence.NoRollback is not Evidence.NothingInstalled;
+        return evidence.LeavesWorse() && !evidence.InDoubt && evidence.GetNoRollbackReason() is not NoRollbackReason.NothingInstalled;
     }
 
     /// <summary>Lists the services that failed to start both after their restart and after the rollback.</summary>
@@ -59,11 +63,18 @@ public static class EvidenceVerdicts
     /// <summary>Returns the code and message of an update that broke its guest; null when it did not.</summary>
     /// <param name="evidence">The update's evidence.</param>
     /// <param name="cause">Why the update itself failed, in whole sentences; null when it didn't, or when that adds nothing.</param>
-    public static (string Code, string Message)? DescribeFailure(this Evidence evidence, string? cause = null)
+    /// <param name="isOfNode">True for a Proxmox VE node, which is never rolled back.</param>
+    public static (string Code, string Message)? DescribeFailure(this Evidence evidence, string? cause = null, bool isOfNode = false)
     {
         if (evidence.Failed is null or [])
         {
             return null;
+        }
+
+        if (evidence.FailedKernel is { } kernel && evidence.IsReverted())
+        {
+            var removal = $"Kernel {kernel} could not be installed, so it was removed and is on hold";
+            return (JobCode.Reverted, $"{removal}. {evidence.Failed[0].Problem}. The other updates stay.");
         }
 
         var (code, failed) = DescribeFailedChecks(evidence);
@@ -72,18 +83,28 @@ public static class EvidenceVerdicts
             failed += $" {cause.TrimEnd('.')}.";
         }
 
+        var blocked = evidence.Isolation.DescribeBlocked();
         if (evidence.IsReverted())
         {
-            return (JobCode.Reverted, $"Update reverted: {failed} {evidence.Repair!.DescribeSuccess()}");
+            // The code "reverted" promises that no data was lost.
+            var mayHaveLostData = evidence.Repair!.RolledBack is not null && evidence.Isolation is not { IsLossless: true };
+            var text = $"Update reverted: {failed} {evidence.Repair.DescribeSuccess(evidence.Isolation)}{blocked}";
+            return (mayHaveLostData ? JobCode.ProjectRolledBack : JobCode.Reverted, text);
         }
 
         failed = string.Join(' ', (evidence.Repair?.DescribeAttempts() ?? []).Prepend(failed));
         if (!evidence.RolledBack)
         {
-            return (code, $"{failed} Not rolled back: {evidence.NoRollback ?? "there is no snapshot"}.");
+            var breach = evidence.Isolation?.Breach is { } reason ? $" Its isolation did not hold, because {reason}." : null;
+            return (code, isOfNode ? failed : $"{failed}{breach} Not rolled back: {evidence.NoRollback ?? "there is no snapshot"}.");
         }
 
-        var message = $"{RollbackText.Title}: {failed} Changes since the snapshot are lost.";
+        var message = $"{RollbackText.Title}: {failed} {evidence.Isolation.DescribeLoss()}";
+        if (evidence.DescribeDiscardedPending() is { } discarded)
+        {
+            message += $" {Wording.Capital(discarded)}.";
+        }
+
         if (evidence.IsCleared())
         {
             message += $" {RollbackText.Cleared}";
@@ -92,13 +113,22 @@ public static class EvidenceVerdicts
         {
             message += $" Still wrong after the rollback: {CheckText.Summarize(evidence.StillFailing)}.";
         }
+        else
+        {
+            message += blocked;
+        }
 
         return (JobCode.RolledBack, message);
     }
 
+    /// <summary>Names the pending changes that a rollback has discarded; null when there were none.</summary>
+    public static string? DescribeDiscardedPending(this Evidence evidence) => evidence.DiscardedPending is { } keys
+        ? $"the rollback has discarded its pending changes in Proxmox VE ({keys}), so set them again"
+        : null;
+
     private static (string Code, string Sentences) DescribeFailedChecks(Evidence evidence)
     {
-        var isOnlyRestart = evidence.NoRollback is Evidence.NothingInstalled;
+        var isOnlyRestart = evidence.GetNoRollbackReason() is NoRollbackReason.NothingInstalled;
         var failed = evidence.Failed.ToChecks();
         var starts = Array.FindAll(failed, result => result.Id.Type is CheckType.ServiceStart);
         var others = failed.Except(starts).ToArray();

@@ -40,6 +40,9 @@ public sealed class FollowUpComparison(ProtectionOrder order)
             findings.Add(new(unfinished, "its update did not finish; check it, then accept or roll back", Weight.Doubt));
         }
 
+        // The new database fills up and looks healthy, so only the owner can tell that the restore point is no longer needed.
+        var lost = inQuestion.Where(id => id.Type is CheckType.DatabaseFile).Except(ignored);
+        findings.AddRange(lost.Select(id => new Finding(id, FailureType.DataLost, Weight.Doubt)));
         if (findings is [] && order.Look!.IsWorse)
         {
             // A service that crashes after a minute also runs for a while after somebody has started it.
@@ -47,7 +50,10 @@ public sealed class FollowUpComparison(ProtectionOrder order)
             findings.AddRange(young.Select(id => new Finding(id, JustStarted, Weight.Starting)));
         }
 
-        return HealthOutcome.Conclude(findings);
+        // A service that is stopped this long after its update was stopped by somebody else, which may explain the other failures too.
+        var outcome = HealthOutcome.Conclude(findings);
+        var stopped = StoppedUnits.Find(outcome.Failed, before, observed);
+        return stopped.Length is 0 ? outcome : outcome with { Doubt = StoppedUnits.DescribeOwnersStop(stopped.Select(id => id.Name)) };
     }
 
     private static bool MayBeBackend(Finding finding) => finding.Result.IsBadAnswer && finding.Id.Type is not CheckType.DnsServer;
@@ -84,6 +90,12 @@ public sealed class FollowUpComparison(ProtectionOrder order)
     {
         // A machine that didn't answer or hadn't finished booting has shown nothing yet.
         if (inQuestion.Contains(id) || inQuestion.Contains(CheckId.Machine) || inQuestion.Contains(CheckId.Boot))
+        {
+            return true;
+        }
+
+        // A restart clears a failed reload even if the service doesn't come back.
+        if (Array.Exists(inQuestion, reload => reload.Type is CheckType.ServiceReload && reload.Subject == id))
         {
             return true;
         }

@@ -83,6 +83,11 @@ public sealed class HealthComparison(IReadOnlyList<HealthResult> before, Machine
             return old is null ? null : ComparePassed(old, now);
         }
 
+        if (id.IsDatabase && old is not null)
+        {
+            return CompareFailedDatabase(old, failure);
+        }
+
         if (id.IsRequest)
         {
             return old is null ? null : FailAnswer(old, failure, mayBeOutside: now.Kind is ProbeKind.Outside);
@@ -91,6 +96,7 @@ public sealed class HealthComparison(IReadOnlyList<HealthResult> before, Machine
         return id.Type switch
         {
             CheckType.NameResolution => new(id, failure, WeighNameResolution(now, old)),
+            CheckType.ServiceReload => CompareFailedReload(id, failure),
             CheckType.Podman when old is null => new(id, failure, Weight.Doubt), // it wasn't queried before
             CheckType.Storage or CheckType.NetworkPort or CheckType.CorosyncLink or CheckType.GuestDevice when old is null => null,
             CheckType.Storage when hasBooted && id.Name is not "" => new(id, failure, Weight.Starting), // a guest may serve it
@@ -161,6 +167,31 @@ public sealed class HealthComparison(IReadOnlyList<HealthResult> before, Machine
         return new(unit.Id, failure, hasGivenUp ? Weight.Doubt : Weight.Evidence);
     }
 
+    private Finding CompareFailedDatabase(HealthResult old, CheckFailure failure)
+    {
+        if (failure.Type is FailureType.StillStarting)
+        {
+            return new(old.Id, failure, Weight.Starting);
+        }
+
+        // Its clients can use up all connections of a server that the update hasn't touched.
+        var port = earlier.GetValueOrDefault(old.Id.RequestPort);
+        var isSameProcess = port is not null && observed.Processes.Any(process => process.Holds(port));
+        return FailAnswer(old, failure, mayBeOutside: isSameProcess);
+    }
+
+    private Finding? CompareFailedReload(CheckId id, CheckFailure failure)
+    {
+        // A service that a boot has started has shown that it can load what is installed.
+        var unit = earlier.GetValueOrDefault(id.Subject);
+        if (hasBooted || unit is not { Passed: true } || Ignored.Contains(id.Subject))
+        {
+            return null;
+        }
+
+        return new(id, failure, unit.Kind is ProbeKind.OneShot or ProbeKind.Restless ? Weight.Doubt : Weight.Evidence);
+    }
+
     private Finding? CompareMissing(HealthResult old)
     {
         if (old.Id.IsRequest)
@@ -175,11 +206,12 @@ public sealed class HealthComparison(IReadOnlyList<HealthResult> before, Machine
             CheckType.TcpPort or CheckType.UdpPort => CompareMissingPort(old),
             CheckType.Forwarding => new(old.Id, FailureType.Off, Weight.Evidence),
             CheckType.FirewallChain when !observed.IsFirewallKnown => new(old.Id, "the firewall rules can't be listed", Weight.Doubt),
-            CheckType.FirewallChain or CheckType.Address or CheckType.Route when hasBooted =>
+            CheckType.SecondAddress when !hasBooted || observed.Addresses.Any(address => $"{address}" == old.Id.Name) => null,
+            CheckType.FirewallChain or CheckType.Address or CheckType.SecondAddress or CheckType.Route when hasBooted =>
                 new(old.Id, FailureType.Gone, Weight.Doubt), // it may have been set by hand
             CheckType.NameResolution => null, // its package sources no longer name a host
             CheckType.Podman => null, // no container runs, and each container has its own check
-            CheckType.Boot => null,
+            CheckType.Boot or CheckType.DatabaseFile or CheckType.PendingChange => null,
             _ => new(old.Id, FailureType.Gone, old.Kind is ProbeKind.Outside ? Weight.Outside : Weight.Evidence),
         };
     }

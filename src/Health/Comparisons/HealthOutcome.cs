@@ -19,6 +19,12 @@ public sealed record HealthOutcome(IReadOnlyList<HealthResult> Failed, string? D
     /// <summary>The services that the owner had stopped and that a boot has started.</summary>
     public IReadOnlyList<CheckId> StartedByBoot { get; init; } = [];
 
+    /// <summary>True when the machine has another boot ID than before the change.</summary>
+    public bool HasBooted { get; init; }
+
+    /// <summary>True when a check may only be failing because its service has not finished starting.</summary>
+    public bool MayBeStarting { get; init; }
+
     /// <summary>The warning about <see cref="StartedByBoot"/>; null when there is none.</summary>
     public string? Warning =>
         StartedByBoot is [] ? null : $"the boot has started {Wording.FirstOf([.. StartedByBoot.Select(unit => unit.Name)], 5)}, "
@@ -29,10 +35,18 @@ public sealed record HealthOutcome(IReadOnlyList<HealthResult> Failed, string? D
 
     /// <summary>Sums up findings.</summary>
     public static HealthOutcome Conclude(IReadOnlyList<Finding> findings) =>
-        new([.. findings.Select(finding => finding.Result)], FindDoubt(findings));
+        new([.. findings.Select(finding => finding.Result)], FindDoubt(findings))
+        {
+            MayBeStarting = findings.Any(finding => finding.Weight is Weight.Starting && !finding.Result.IsBadAnswer),
+        };
 
     private static string? FindDoubt(IReadOnlyList<Finding> findings)
     {
+        if (findings.Any(finding => finding.Failure.Type is FailureType.DataLost))
+        {
+            return LostDatabases.OwnerDecides;
+        }
+
         var weights = findings.Select(finding => finding.Weight).ToHashSet();
         if (weights.Contains(Weight.Password))
         {
@@ -59,6 +73,8 @@ public sealed record HealthOutcome(IReadOnlyList<HealthResult> Failed, string? D
             return null;
         }
 
-        return Unexplained;
+        // An unexplained failure would start a revert, which can't bring the address back.
+        var areOnlyAddresses = findings.All(finding => finding.Id.Type is CheckType.SecondAddress);
+        return areOnlyAddresses ? "the address may have been added manually; add it to the network configuration" : Unexplained;
     }
 }

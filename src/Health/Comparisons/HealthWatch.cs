@@ -7,7 +7,7 @@ namespace NannyOrleans.Health.Comparisons;
 /// <summary>Takes one observation after another, and decides when a machine is known to be healthy or broken after a change.</summary>
 /// <param name="before">The results before the change.</param>
 /// <param name="policy">The number of tries, the waiting times and the ignored checks.</param>
-/// <param name="tries">Replaces the policy's number of tries, without shortening the wait for a service that is still starting.</param>
+/// <param name="tries">Replaces the policy's number of tries, without shortening the wait for a service that is busy starting.</param>
 public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection policy, int? tries = null)
 {
     /// <summary>How long a booting machine may be silent.</summary>
@@ -25,7 +25,9 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
     private readonly HashSet<CheckId> ignored = [.. (policy.Ignore ?? []).Select(CheckText.ReadId)];
     private readonly HashSet<CheckId> badAnswers = [];
     private readonly HashSet<CheckId> flappingAnswers = [];
+    private readonly IdleHistory idleness = new();
     private MachineLoad? lastLoad;
+    private (CheckId Id, string Invocation)[] lastFinalFailures = [];
     private int triesLeft = tries ?? policy.Tries ?? 20;
     private TimeSpan triesBegan;
     private TimeSpan? lastFailure;
@@ -38,14 +40,16 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
     /// <summary>True for a VM that is only checked over the network, so that any failure may be its boot.</summary>
     public bool IsSeenFromOutside { get; init; }
 
+    /// <summary>False to conclude as soon as all checks pass, for a restart of programs that have not changed.</summary>
+    public bool WaitsUntilSteady { get; init; } = true;
+
     /// <summary>The checks that count; null for all.</summary>
     public IReadOnlySet<CheckId>? Only { get; init; }
 
     /// <summary>The units that a release upgrade has removed.</summary>
     public IReadOnlyList<CheckId> Removed { get; init; } = [];
 
-    /// <summary>True when the last observation had a failure.</summary>
-    public bool IsFailing { get; private set; }
+    private TimeSpan SettleTime => TimeSpan.FromSeconds(policy.SettleSeconds ?? 2);
 
     /// <summary>Takes an observation and the time since the change ended. Returns null when another observation is needed.</summary>
     public HealthOutcome? Take(MachineObservation observed, TimeSpan elapsed)
@@ -58,29 +62,33 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
             findings = BootRule.Apply(findings, startedByBoot, observed);
         }
 
-        IsFailing = findings is not [];
+        var isFinal = ConfirmFinalFailure(findings, observed) && !hasBooted;
         HealthOutcome? outcome;
         if (findings is [])
         {
             outcome = ConcludeIfSteady(observed, elapsed);
         }
-        else if (hasBooted && BootRule.NeedsPerson(findings))
+        else if (isFinal || (hasBooted && BootRule.NeedsPerson(findings)))
         {
             outcome = HealthOutcome.Conclude(findings);
         }
         else
         {
-            outcome = ConcludeIfOutOfTries(findings, observed, elapsed);
+            outcome = ConcludeIfStalled(findings, observed, elapsed) ?? ConcludeIfOutOfTries(findings, observed, elapsed);
         }
 
-        return outcome is null ? null : outcome with { StartedByBoot = startedByBoot };
+        return outcome is null ? null : outcome with { StartedByBoot = startedByBoot, HasBooted = observed.HasBootedSince(before) };
     }
 
     private static bool IsBlamedAnswer(Finding finding) => finding is { Weight: Weight.Evidence, Result.IsBadAnswer: true };
 
+    private static bool IsFinal(CheckId id, MachineObservation observed) =>
+        observed.Units.TryGetValue(id.Subject, out var unit) && (unit.HasFailedForGood || id.Type is CheckType.ServiceReload);
+
     private List<Finding> Compare(MachineObservation observed, bool hasBooted)
     {
         var isBusy = observed.Load?.IsBusySince(lastLoad) is true;
+        idleness.Add(observed.Load?.IsIdleSince(lastLoad) is true);
         lastLoad = observed.Load;
         HealthResult[] expected = [.. before.Where(old => !Removed.Contains(old.Id))];
         var findings = new HealthComparison(expected, observed, hasBooted, SteadyAfter) { IsBusy = isBusy, Ignored = ignored }
@@ -112,11 +120,41 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
 
     private bool Counts(CheckId id) => !ignored.Contains(id) && Only?.Contains(id) is not false;
 
+    // Waiting can't change a failure that systemd has given up on, unless its cause is something that is still starting or unreachable.
+    private bool ConfirmFinalFailure(List<Finding> findings, MachineObservation observed)
+    {
+        var earlier = lastFinalFailures;
+        lastFinalFailures = [];
+        if (observed.IsStartingUnits || findings.Exists(finding => finding.Weight is Weight.Starting or Weight.Outside or Weight.Password))
+        {
+            return false;
+        }
+
+        // An unclear failure must not cut short the tries of a check that would blame the update.
+        var isAllUnclear = findings.TrueForAll(finding => finding.Weight is Weight.Doubt);
+        var final = findings.Where(finding => (finding.Weight is Weight.Evidence || isAllUnclear) && IsFinal(finding.Id, observed));
+        lastFinalFailures = [.. final.Select(finding => (finding.Id, observed.Units[finding.Id.Subject].Invocation))];
+        return lastFinalFailures.Intersect(earlier).Any();
+    }
+
+    private HealthOutcome? ConcludeIfStalled(List<Finding> findings, MachineObservation observed, TimeSpan elapsed)
+    {
+        var deadline = SettleTime + (policy with { Tries = tries ?? policy.Tries }).StartTime();
+        var starting = findings.FindAll(finding => finding.Weight is Weight.Starting);
+        if (starting is [] || elapsed < deadline || !idleness.IsIdle || !starting.TrueForAll(new StalledStart(before, observed).HasFailed))
+        {
+            return null;
+        }
+
+        return HealthOutcome.Conclude(
+            findings.ConvertAll(finding => finding.Weight is Weight.Starting ? finding with { Weight = Weight.Evidence } : finding));
+    }
+
     private HealthOutcome? ConcludeIfSteady(MachineObservation observed, TimeSpan elapsed)
     {
         var restarted = Array.FindAll(observed.FindRestarted(before), unit => Counts(unit.Id));
         var isTooEarly = restarted.Any(unit => unit.Age < FirstSeconds) && elapsed - triesBegan <= policy.ProbeTime();
-        if (!IsBooting && (isTooEarly || elapsed - lastFailure < CalmAfter))
+        if (WaitsUntilSteady && !IsBooting && (isTooEarly || elapsed - lastFailure < CalmAfter))
         {
             return null;
         }
@@ -179,7 +217,6 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
             return true;
         }
 
-        var settle = TimeSpan.FromSeconds(policy.SettleSeconds ?? 2);
-        return findings.Exists(finding => finding.Weight is Weight.Starting) && elapsed < settle + policy.StartTime();
+        return findings.Exists(finding => finding.Weight is Weight.Starting) && elapsed < SettleTime + policy.StartTime();
     }
 }

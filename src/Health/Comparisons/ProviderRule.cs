@@ -12,6 +12,9 @@ public sealed record ProviderState(Provider Provider)
     /// <summary>True when an update or reboot of the provider has overlapped with the dependent's own change.</summary>
     public bool WasChangedMeanwhile { get; init; }
 
+    /// <summary>True when that update or reboot has not ended yet.</summary>
+    public bool IsChangingNow { get; init; }
+
     /// <summary>The provider's results from before the run; null when unknown.</summary>
     public IReadOnlyList<HealthResult>? Before { get; init; }
 
@@ -64,7 +67,7 @@ public static class ProviderRule
             return $"it depends on {changing}, which was being changed at the same time";
         }
 
-        // A database gets no requests, so one that now refuses its clients still passes its own checks.
+        // No check logs in to a database, so one that now rejects a password or a query still passes its own checks.
         if (areOnlyAnswers && NameAll(providers.Where(IsRestartedBackend)) is { } restarted)
         {
             return $"its services are running, and it depends on {restarted}, which was changed in the same run";
@@ -73,9 +76,24 @@ public static class ProviderRule
         return null;
     }
 
+    /// <summary>Says why a restart or revert has to wait. Neither loses data, so a provider that is healthy now is no reason.</summary>
+    public static string? FindReasonToWait(IReadOnlyList<HealthResult> failed, IReadOnlyList<ProviderState> providers) =>
+        FindDoubt(failed, [.. providers.Where(state => !IsHealthyNow(state))]);
+
     /// <summary>Names the providers that the same run has changed; null when there are none.</summary>
     public static string? NameChanged(IReadOnlyList<ProviderState> providers) =>
         NameAll(providers.Where(state => state.Provider.WasChanged));
+
+    private static bool IsHealthyNow(ProviderState state)
+    {
+        if (state.IsChangingNow || state.Provider.IsFailing || ListFailures(state) is not [])
+        {
+            return false;
+        }
+
+        var isVerified = state.Before is not null && state.Observed is not null;
+        return isVerified || !(state.Provider.IsChanging || state.WasChangedMeanwhile);
+    }
 
     // Without a comparison of our own, the server's word decides. A DNS server or gateway that is away fails checks of its own in the
     // dependent, so it doesn't also have to excuse a crashed service, which would end all rollbacks on the other nodes.

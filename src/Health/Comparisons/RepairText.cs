@@ -8,11 +8,19 @@ public static class RepairText
 {
     private const int MostNamed = 5;
 
-    /// <summary>Says which packages a successful revert took back, and that no data was lost.</summary>
-    public static string DescribeSuccess(this RepairReport repair)
+    /// <summary>Says which packages a successful repair took back, and whether data was lost.</summary>
+    /// <param name="repair">The repair.</param>
+    /// <param name="isolation">How the guest was isolated, which decides what the rollback of a step has lost.</param>
+    public static string DescribeSuccess(this RepairReport repair, IsolationReport? isolation = null)
     {
         var byHold = repair.Reverted.ToLookup(package => package.IsHeld);
         var text = $"Reverting {NamePackages(byHold[true])} fixed it, and no data was lost.";
+        if (repair.RolledBack is not null)
+        {
+            var names = Wording.FirstOf(repair.RolledBack, MostNamed);
+            text = $"Rolling back {names} fixed it, and the other updates stay. {isolation.DescribeLoss()}";
+        }
+
         if (byHold[false].Any())
         {
             text += $" The next update installs these again: {NamePackages(byHold[false])}.";

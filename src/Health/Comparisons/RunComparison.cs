@@ -35,14 +35,22 @@ public static class RunComparison
         var responsible = NameServices(subjects.SelectMany(result => FindResponsibleUnits(result, before, observed)));
         var units = subjects.Select(result => observed.Units.GetValueOrDefault(result.Id)).OfType<UnitState>().ToArray();
         var stopped = units.Where(unit => !unit.IsRunning && !unit.HasFailed && !unit.HasExitedByItself);
+        var alsoStopped = StoppedUnits.Find(failed, before, observed).Select(StoppedUnits.NameForRepair).Take(MostServices);
 
         // A service that has not restarted since the update still runs the old code, so it can't be behind a bad answer.
         var related = units is [] ? NameServices(observed.FindRestarted(before).Select(unit => unit.Id)) : [];
         return new(responsible, [.. related.Except(responsible)])
         {
             Restartable = ChooseRestarts(failed, before, observed),
-            Stopped = NameServices(stopped.Select(unit => unit.Id)),
+            Stopped = [.. NameServices(stopped.Select(unit => unit.Id)).Union(alsoStopped)],
         };
+    }
+
+    /// <summary>Lists the system's units and the containers that have failed, or that listen on a port whose check has failed.</summary>
+    public static IEnumerable<CheckId> ListFailedUnits(IReadOnlyList<HealthResult> failed, IReadOnlyList<HealthResult> before)
+    {
+        var owners = failed.SelectMany(result => FindResponsibleUnits(result, before, new([])));
+        return failed.Select(result => result.Id.Subject).Union(owners).Where(id => id.IsUnitOrContainer && !id.IsUserUnit);
     }
 
     private static string[] NameServices(IEnumerable<CheckId> units) =>
@@ -50,7 +58,8 @@ public static class RunComparison
 
     // A service that was told to stop stays stopped, because its owner may be working on it.
     private static bool MayRestart(UnitState unit) =>
-        !unit.IsOneShot && !unit.AsksForPassword && !unit.IsStarting && (unit.IsRunning || unit.HasFailed || unit.HasExitedByItself);
+        !unit.IsOneShot && !unit.AsksForPassword && !unit.IsStarting && !unit.HasFailedReload
+        && (unit.IsRunning || unit.HasFailed || unit.HasExitedByItself);
 
     private static CheckId[] FindResponsibleUnits(
         HealthResult failed, IReadOnlyList<HealthResult> before, MachineObservation observed)

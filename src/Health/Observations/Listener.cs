@@ -21,6 +21,9 @@ public sealed record Listener(string Protocol, IPAddress Address, int Port, stri
     /// <summary>True when nothing listens behind a published port.</summary>
     public bool IsClosedInside { get; init; }
 
+    /// <summary>True when the container behind such a closed port has a TCP connection to another machine.</summary>
+    public bool IsClient { get; init; }
+
     /// <summary>True when connections have waited a second or more for the program to accept them.</summary>
     public bool HasBacklog { get; init; }
 
@@ -78,6 +81,7 @@ public sealed record Listener(string Protocol, IPAddress Address, int Port, stri
             Container = CheckId.Container(container),
             InnerPort = innerPort,
             IsClosedInside = listens is "0",
+            IsClient = flags.Contains("client"),
             HoldsDevice = flags.Contains("device"),
         };
     }

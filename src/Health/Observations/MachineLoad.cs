@@ -30,7 +30,7 @@ public sealed record MachineLoad(long Now, IReadOnlyList<MachineLoad.Worker> Wor
         {
             if (fields is [var start, var id, var ticks, var state, var name] && !WokenByChecks.Contains(name))
             {
-                workers.Add(new(id, ReadNumber(start) ?? 0, ReadNumber(ticks) ?? 0, WaitsForDisk: state is "D"));
+                workers.Add(new(id, ReadNumber(start) ?? 0, ReadNumber(ticks) ?? 0, WaitsForDisk: state is "D", IsRunnable: state is "R"));
             }
         }
 
@@ -60,6 +60,9 @@ public sealed record MachineLoad(long Now, IReadOnlyList<MachineLoad.Worker> Wor
         return false;
     }
 
+    /// <summary>True when no process is busy or waiting for a core, as a working one mostly does on an overloaded host.</summary>
+    public bool IsIdleSince(MachineLoad? earlier) => !IsBusySince(earlier) && !Workers.Any(worker => worker.IsRunnable);
+
     /// <summary>A process, with its start and its time on the processor in clock ticks.</summary>
-    public sealed record Worker(string Id, long Start, long Ticks, bool WaitsForDisk);
+    public sealed record Worker(string Id, long Start, long Ticks, bool WaitsForDisk, bool IsRunnable);
 }

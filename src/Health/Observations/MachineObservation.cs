@@ -14,6 +14,9 @@ public sealed record MachineObservation(IReadOnlyList<HealthResult> Results)
     /// <summary>The newest processes of each name.</summary>
     public IReadOnlyList<ProcessState> Processes { get; init; } = [];
 
+    /// <summary>The names of the processes that have a TCP connection to a service on another machine.</summary>
+    public IReadOnlySet<CheckId> ClientProcesses { get; init; } = new HashSet<CheckId>();
+
     /// <summary>The listening sockets, and the ports that containers publish.</summary>
     public IReadOnlyList<Listener> Listeners { get; init; } = [];
 

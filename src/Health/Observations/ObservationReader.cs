@@ -26,14 +26,17 @@ public static class ObservationReader
 
         var results = facts.Rows.Select(row => ReadResult(row, commands)).OfType<HealthResult>().ToList();
         results.AddRange(ReadNetwork(facts, limits));
-        var ofUnits = units.Values.Select(unit => unit.ToResult()).OfType<HealthResult>();
+        var ofUnits = units.Values.SelectMany(unit => new[] { unit.ToResult(), unit.ToReloadResult() }).OfType<HealthResult>();
         results.AddRange(ofUnits.OrderBy(result => result.Id.ToString(), StringComparer.Ordinal));
         results.AddRange(new PortReader(facts, units, processes, listeners).Read());
+        var databases = limits.Take(facts.FindNames("@database"), CheckLimits.MostDatabases, "SQLite databases", path => path);
+        results.AddRange(databases.Select(path => new HealthResult(CheckId.DatabaseFile(path))));
         var kept = limits.Take(results.DistinctBy(result => result.Id), CheckLimits.MostResults, "Checks", result => result.Id);
         return new(limits.NoteOmitted(kept))
         {
             Units = units,
             Processes = processes,
+            ClientProcesses = facts.FindNames("@client-process").Select(CheckId.Process).ToHashSet(),
             Listeners = listeners,
             Load = MachineLoad.Parse(facts.Find("@clock").FirstOrDefault(), facts.Find("@work").Take(CheckLimits.MostResults)),
             Addresses = [.. facts.Find("@address").Select(ReadAddress).OfType<IPAddress>().Take(CheckLimits.MostNetworkResults)],
@@ -90,6 +93,13 @@ public static class ObservationReader
         foreach (var address in limits.Take(addresses, CheckLimits.MostNetworkResults, "Static addresses", address => address))
         {
             yield return new(new(CheckType.Address, $"{address}"));
+        }
+
+        // A failover daemon moves its addresses between machines.
+        var second = facts.Find("@address").Where(fields => fields is [_, "second"] && !facts.Has("@moves-addresses")).Select(ReadAddress);
+        foreach (var address in limits.Take(second.OfType<IPAddress>(), CheckLimits.MostNetworkResults, "Second addresses", ip => ip))
+        {
+            yield return new(new(CheckType.SecondAddress, $"{address}"));
         }
 
         var routes = facts.FindNames("@static-route");

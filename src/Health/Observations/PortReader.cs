@@ -33,6 +33,12 @@ internal sealed class PortReader(FactSheet facts, Dictionary<CheckId, UnitState>
             return null;
         }
 
+        // A session opens a port for each passive transfer.
+        if (port >= 1024 && RequestRules.IsFtpServer(program) && IsSession(holder, unit))
+        {
+            return null;
+        }
+
         var owner = program is "" ? null : CheckId.Process(program);
         if (unit is { IsOneShot: false })
         {
@@ -48,6 +54,13 @@ internal sealed class PortReader(FactSheet facts, Dictionary<CheckId, UnitState>
             IsPublic = socketsByPort[id].Any(socket => !socket.IsLoopback),
             HasBacklog = socketsByPort[id].Any(socket => socket.HasBacklog),
         };
+    }
+
+    private bool IsSession(string holder, UnitState? unit)
+    {
+        var process = processes.Find(candidate => candidate.Id == FactSheet.ReadNumber(holder));
+        return process is not null && unit?.MainProcess != holder
+            && processes.Exists(server => server.Name == process.Name && server.Start < process.Start);
     }
 
     private ProbeKind? FindKind(int port, UnitState? unit)

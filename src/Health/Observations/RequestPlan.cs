@@ -105,6 +105,13 @@ public sealed class RequestPlan(MachineObservation observed, Protection policy)
     public IPAddress[] ListAddresses(CheckId request, Listener[] listeners)
     {
         var local = listeners.SelectMany(listener => listener.ListLocalAddresses());
+        if (request is { IsDatabase: true, Name: CheckId.MySql })
+        {
+            // It blocks any other address after max_connect_errors handshakes without a login, and a container would see its gateway's.
+            var isPublished = listeners.Any(listener => listener.Container is not null);
+            return isPublished ? [] : [.. local.Intersect([IPAddress.Loopback, IPAddress.IPv6Loopback])];
+        }
+
         if (request.Name is "" || request.Type is CheckType.Greeting)
         {
             return [.. local.Distinct()];
@@ -129,7 +136,7 @@ public sealed class RequestPlan(MachineObservation observed, Protection policy)
 
         // Proxmox's templates run a Postfix on localhost in every container, and no client depends on that one.
         var protocols = listeners.Select(RequestRules.FindGreetingProtocol).Distinct().ToArray();
-        var isPublic = listeners.Any(listener => !listener.IsLoopback);
-        return isPublic && protocols is [{ } protocol] ? [new(CheckType.Greeting, protocol, port)] : [];
+        var hasClients = listeners.Any(listener => !listener.IsLoopback) || protocols is [CheckId.PostgreSql or CheckId.MySql];
+        return hasClients && protocols is [{ } protocol] ? [new(CheckType.Greeting, protocol, port)] : [];
     }
 }

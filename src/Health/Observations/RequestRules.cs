@@ -1,3 +1,5 @@
+using NannyOrleans.Health.Checks;
+
 namespace NannyOrleans.Health.Observations;
 
 /// <summary>
@@ -17,6 +19,7 @@ public static class RequestRules
     private static readonly string[] ApplicationServers =
         ["gunicorn", "uvicorn", "daphne", "hypercorn", "granian", "puma", "unicorn", "next-server"];
 
+    private static readonly string[] FtpServers = ["vsftpd", "proftpd", "pure-ftpd"];
     private static readonly string[] SmtpServers = ["master", "smtpd", "postscreen", "exim", "sendmail"];
     private static readonly string[] MailboxServers = ["dovecot", "imap-login", "pop3-login"];
 
@@ -64,12 +67,15 @@ public static class RequestRules
     public static bool IsDnsServer(Listener listener) =>
         listener is { Protocol: "udp", Port: 53, Program: not "" } && !IsOneOf(OtherPrograms, listener);
 
+    /// <summary>True for the process name of an FTP server.</summary>
+    public static bool IsFtpServer(string program) => Array.Exists(FtpServers, name => program.StartsWith(name, StringComparison.Ordinal));
+
     /// <summary>Names the protocol of a known server on its standard port, whose first step is harmless; otherwise null.</summary>
     public static string? FindGreetingProtocol(Listener listener)
     {
         (string Protocol, string[] Programs) known = listener.InnerPort switch
         {
-            21 => ("FTP", ["vsftpd", "proftpd", "pure-ftpd"]),
+            21 => ("FTP", FtpServers),
             22 => ("SSH", ["sshd", "dropbear"]),
             25 or 465 or 587 => ("SMTP", SmtpServers),
             110 or 995 => ("POP3", MailboxServers),
@@ -77,6 +83,8 @@ public static class RequestRules
             445 => ("SMB", ["smbd"]),
             873 => ("rsync", ["rsync"]),
             1883 or 8883 => ("MQTT", ["mosquitto"]),
+            3306 => (CheckId.MySql, ["mariadbd", "mysqld"]),
+            >= 5432 and <= 5439 => (CheckId.PostgreSql, ["postgres", "postmaster"]),
             6379 => ("Redis", ["redis", "valkey", "keydb"]),
             11211 => ("memcached", ["memcached"]),
             _ => ("", []),

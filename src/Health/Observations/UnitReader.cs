@@ -55,6 +55,7 @@ internal static class UnitReader
             HasExitedByItself = flags.Contains("exited"),
             WasStartedByBoot = flags.Contains("at-boot"),
             IsWanted = flags.Contains("wanted"),
+            HasFailedReload = flags.Contains("reload-failed") && fields[2] is "active",
             IsSuspended = flags.Contains("suspended"),
         };
     }

@@ -67,6 +67,9 @@ public sealed record UnitState(CheckId Id)
     /// <summary>True when a signal has stopped its main process.</summary>
     public bool IsSuspended { get; init; }
 
+    /// <summary>True when it is running and its last reload failed, so that it might not survive a restart.</summary>
+    public bool HasFailedReload { get; init; }
+
     /// <summary>True while it has a TCP connection to a service on another machine.</summary>
     public bool IsClient { get; init; }
 
@@ -88,6 +91,9 @@ public sealed record UnitState(CheckId Id)
     /// <summary>True when it has failed, also while systemd waits to restart it.</summary>
     public bool HasFailed => State is "failed"
         || (SubState.StartsWith("auto-restart", StringComparison.Ordinal) && Result is not "success");
+
+    /// <summary>True when a service has failed and systemd has neither a job nor a trigger that would start it again.</summary>
+    public bool HasFailedForGood => Id.Service is not null && State is "failed" && !IsQueued && TriggeredBy is "" && Type is not "dbus";
 
     /// <summary>True while it starts.</summary>
     public bool IsStarting => State is "activating" && !HasFailed;
@@ -142,6 +148,17 @@ public sealed record UnitState(CheckId Id)
             IsManual = IsManual,
             IsClient = IsClient,
         };
+    }
+
+    /// <summary>Returns the failure of its last reload; null when there is none.</summary>
+    public HealthResult? ToReloadResult()
+    {
+        if (!HasFailedReload || IsJob || Id.Service is not { } service)
+        {
+            return null;
+        }
+
+        return new(new(CheckType.ServiceReload, service), CheckFailure.Describe("it failed"));
     }
 
     /// <summary>True when it was started since an earlier result, or when that result doesn't say.</summary>

@@ -1,3 +1,4 @@
+using System.Net;
 using NannyOrleans.Health.Observations;
 
 namespace NannyOrleans.Health.Reboots;
@@ -61,6 +62,10 @@ internal sealed class RebootFacts(FactSheet facts)
 
     /// <summary>The encrypted disks that only a passphrase unlocks.</summary>
     public HashSet<string> LockedDisks { get; } = facts.FindNames("@locked-disk");
+
+    /// <summary>The addresses that the network configuration or a command at boot names, in their usual spelling.</summary>
+    public HashSet<string> SavedAddresses { get; } =
+        [.. facts.FindNames("@saved-address").Select(text => IPAddress.TryParse(text, out var address) ? $"{address}" : text)];
 
     public bool HasLockedDataset => facts.Has("@locked-dataset");
 

@@ -8,7 +8,11 @@ namespace NannyOrleans.Health.Reboots;
 /// <summary>A reason not to reboot a machine unattended.</summary>
 /// <param name="NeedsPerson">True when only a person can reboot the machine; false when the obstacle may be gone at the next try.</param>
 /// <param name="Message">What is in the way, and what to do about it.</param>
-public sealed record RebootObstacle(bool NeedsPerson, string Message);
+public sealed record RebootObstacle(bool NeedsPerson, string Message)
+{
+    /// <summary>What is in the way without the advice, for the middle of a sentence.</summary>
+    public string Cause => Message.Split(". ")[0].TrimEnd('.');
+}
 
 /// <summary>Decides whether a boot would start what is running now, and nothing else.</summary>
 public sealed class RebootSafety
@@ -278,6 +282,13 @@ public sealed class RebootSafety
         {
             yield return Postpone(
                 "It has firewall or NAT rules that nothing loads at boot. Save them, or add firewall to /etc/nanny-restart.");
+        }
+
+        var addresses = observed.Results.Where(result => result.Id.Type is CheckType.SecondAddress).Select(result => result.Id.Name);
+        foreach (var address in addresses.Except(facts.SavedAddresses).Where(address => !IsCleared(address)))
+        {
+            yield return Postpone(
+                $"A reboot would lose the address {address}. Add it to the network configuration, or to /etc/nanny-restart.");
         }
 
         foreach (var disk in facts.LockedDisks.Where(disk => !IsCleared(disk)))

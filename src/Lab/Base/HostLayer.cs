@@ -12,7 +12,7 @@ internal sealed class HostLayer(string baseDirectory)
     {
         var packages = HostPackages.Proxmox(release).Select(p => $"{p.Name}|{p.Version}|{(p.IsInstalled ? "installed" : "repository")}|pve|{p.Depends}|{p.Title}|{p.Kernel}\n");
         var list = string.Concat(packages);
-        var files = new[] { "apt-method.pl", "uname.sh" };
+        var files = new[] { "apt-method.pl", "uname.sh", "update-grub.sh" };
         // What the script reads is part of what it makes: it stands in the arguments, too.
         return new Layer(Path.GetDirectoryName(baseDirectory)!, baseDirectory, text => Native.Write(2, $"nanny-lab: {text}\n")).Ready(
             $"host-{release.Name}", Resource.Text("layer/host.sh"), [release.CodeName, .. files.Select(f => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Resource.Text($"layer/{f}"))))), list],

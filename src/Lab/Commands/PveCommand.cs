@@ -103,7 +103,7 @@ internal static class PveCommand
             return new Answer.Ends(0);
         }
 
-        if (program is "proxmox-boot-tool") { return BootTool(host.Directory.Host(host.Name), words); }
+        if (program is "proxmox-boot-tool") { return new Hosts.HostKernels(host.Directory.Host(host.Name)).RunBootTool(words); }
         if (program is "ceph") { return new Ceph(host).Run(words); }
         if (program is "systemctl") { return new Systemctl(host).Run(words); }
         if (program is "@background") { return Background.Run(host, words); }
@@ -131,18 +131,6 @@ internal static class PveCommand
             "ha-manager" => new HaManager(host).Run(words),
             _ => OfGuests(host, program, words),
         };
-    }
-
-    private static Answer BootTool(string root, string[] words)
-    {
-        if (words is ["refresh"]) { return Commands.Answer.Says("No /etc/kernel/proxmox-boot-uuids found, skipping ESP sync.\n"); }
-        if (words is not ["kernel", "pin", var kernel, "--next-boot"] || !File.Exists($"{root}/boot/vmlinuz-{kernel}"))
-        {
-            return Commands.Answer.Dies(1, "nanny-lab: this lab pins an installed kernel for the next boot, and nothing else");
-        }
-
-        LabDirectory.Replace($"{Directory.CreateDirectory($"{root}/etc/kernel").FullName}/next-boot-pin", kernel + "\n");
-        return Commands.Answer.Says("Pinned for next boot only.\n");
     }
 
     private static Answer OfGuests(LabHost host, string program, string[] words)

@@ -113,7 +113,9 @@ internal static class ContainerConfig
             return $"lxc.mount.auto = cgroup:mixed\n{Systemd}";
         }
 
-        var program = File.Exists($"{container}/upper/lab-init") ? "/bin/sh /lab-init" : "/bin/sleep infinity";
+        string[] scripts = ["/lab-init", "/var/tmp/lab-init"];
+        var script = Array.Find(scripts, path => File.Exists($"{container}/upper{path}"));
+        var program = script is null ? "/bin/sleep infinity" : $"/bin/sh {script}";
         return $"lxc.init.cmd = /usr/bin/tini -- {program}";
     }
 

@@ -26,7 +26,7 @@ internal static class HostFiles
             Place(root, $"sys/class/net/{device}/address", string.Create(CultureInfo.InvariantCulture, $"bc:24:11:ff:00:{host.Id:x2}\n"));
         }
 
-        foreach (var kernel in new[] { release.Kernel, release.OlderKernel }) { Place(root, $"boot/vmlinuz-{kernel}", ""); }
+        if (!Directory.Exists($"{root}/boot")) { new HostKernels(root).Add(release.Kernel, release.OlderKernel); }
         foreach (var (file, content) in AptSources(release)) { Place(root, file, content); }
         Directory.CreateDirectory($"{root}/var/log/pve/tasks");
         Directory.CreateDirectory($"{root}/var/tmp");

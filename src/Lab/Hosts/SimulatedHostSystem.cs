@@ -42,7 +42,7 @@ internal sealed class SimulatedHostSystem(LabDirectory directory, PlannedHost ho
         {
             var kernel = HostPackages.NextKernel(release);
             installed.Add(HostPackages.Proxmox(release).Single(package => package.Kernel == kernel));
-            LabDirectory.Replace($"{root}/boot/vmlinuz-{kernel}", "", LabDirectory.Readable);
+            new HostKernels(root).Add(kernel);
         }
 
         LabDirectory.Replace($"{root}/var/lib/dpkg/status", HostPackages.DpkgStatus(release, installed), LabDirectory.Readable);

@@ -75,6 +75,18 @@ public static class Capability
     /// <summary>Keeping earlier restore points and reusing a recent backup in a nightly run.</summary>
     public const string NightlyUpdates = "nightly-updates";
 
+    /// <summary>The health checks of databases, failed reloads, second addresses and pending changes.</summary>
+    public const string ServiceChecks = "service-checks";
+
+    /// <summary>Cutting a guest off from its clients while an application gets a new version.</summary>
+    public const string Isolation = "isolation";
+
+    /// <summary>Removing a bad kernel, and rebooting into the previous one.</summary>
+    public const string KernelRemoval = "kernel-removal";
+
+    /// <summary>Installing only Debian's security fixes on a node.</summary>
+    public const string DebianSecurity = "debian-security";
+
     /// <summary>The most names in one list.</summary>
     public const int MaxCount = 200;
 
@@ -83,7 +95,7 @@ public static class Capability
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
         Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes, CephDaemons, ClientChecks, Reverts,
-        NodeUpdates, NightlyUpdates,
+        NodeUpdates, NightlyUpdates, ServiceChecks, Isolation, KernelRemoval, DebianSecurity,
     ];
 
     /// <summary>True when the agent of an inventory can do something. Older agents say that in two flags.</summary>

@@ -37,6 +37,10 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? FailedKernel { get; init; }
 
+    /// <summary>What a node's boot loader will start; null outside Proxmox VE, and from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public BootSeen? Boot { get; init; }
+
     /// <summary>Whether a reboot is needed. <see cref="RebootReason"/> says why.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? RebootRequired { get; init; }
@@ -72,6 +76,10 @@ public sealed record HostSeen
     /// <summary>The hardware addresses of its interfaces, lower case.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Macs { get; init; }
+
+    /// <summary>The names of a node's network interfaces, without those of its guests; null from an older agent.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Interfaces { get; init; }
 
     /// <summary>The SMBIOS uuid, lower case: inside a VM the one of its <c>smbios1</c> line. Null where firmware gives none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -179,6 +187,7 @@ public sealed record HostSeen
     public DrainSeen? Drain { get; init; }
 
     internal bool HasGaps() => (GuestTasks?.Any(one => one is null) ?? false) || OldCode?.HasGaps() is true || Drain?.HasGaps() is true
+        || (Interfaces?.Any(name => name is null) ?? false) || Boot?.HasGaps() is true
         || (ZfsPools?.Values.Any(state => state is null) ?? false)
         || OldCephDaemons?.Count > OldCode.MaxNames || OldCephDaemons?.All(CephDaemon.IsName) is false
         || (RepositoryGaps?.Any(gap => gap is not { Code: not null, Message: not null }) ?? false)

@@ -18,7 +18,12 @@ public sealed record TakeDownSeen(IReadOnlyList<GuestRoute> Guests)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public CephHostSeen? Ceph { get; init; }
 
-    internal bool HasGaps() => Guests.Any(guest => guest is null || guest.HasGaps()) || Ceph?.HasGaps() is true;
+    /// <summary>The older kernels that may be unable to import this node's ZFS pools, each with the reason; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? UnfitKernels { get; init; }
+
+    internal bool HasGaps() => Guests.Any(guest => guest is null || guest.HasGaps()) || Ceph?.HasGaps() is true
+        || UnfitKernels?.Values.Any(reason => reason is null) is true;
 }
 
 /// <summary>Where a running guest could go.</summary>

@@ -14,6 +14,7 @@ namespace NannyOrleans.Protocol.Jobs;
 [JsonDerivedType(typeof(PatchVm), "patch-vm")]
 [JsonDerivedType(typeof(RebootGuest), "reboot-guest")]
 [JsonDerivedType(typeof(RebootHost), "reboot-host")]
+[JsonDerivedType(typeof(RemoveKernel), "remove-kernel")]
 [JsonDerivedType(typeof(Diagnose), "diagnose")]
 [JsonDerivedType(typeof(SetMaintenance), "set-maintenance")]
 [JsonDerivedType(typeof(SetCephFlag), "set-ceph-flag")]
@@ -97,6 +98,24 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Versions { get; init; }
 
+    /// <summary>
+    /// The bad versions, as <c>name=version</c>, of those <see cref="Exclusions"/> that may be updated to any other; null for none. An
+    /// older agent ignores it, and so excludes all versions.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? HeldVersions { get; init; }
+
+    /// <summary>
+    /// The versions that the machine's unattended-upgrades must not install, as <c>name=version</c>. They replace the previous job's, and
+    /// null removes those. An older agent ignores it.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? BlockedVersions { get; init; }
+
+    /// <summary>True for repairs and watch-only checks, which must not change the apt pins that block bad versions.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KeepsBlocks { get; init; }
+
     /// <summary>What other machines have read from registries, as <see cref="ManifestFact"/>s; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Manifests { get; init; }
@@ -161,6 +180,14 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? SaveDays { get; init; }
 
+    /// <summary>Extends <see cref="SaveDays"/> until the next healthy boot, up to this many days. An older agent ignores it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? SaveUntilBootDays { get; init; }
+
+    /// <summary>The last healthy boot, which ends <see cref="SaveUntilBootDays"/> for earlier updates; null when unknown.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? HealthyBootAt { get; init; }
+
     /// <summary>What the job reverts; null for a check or update. It needs <see cref="Inventories.Capability.Reverts"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RevertOrder? Revert { get; init; }
@@ -180,6 +207,10 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     /// <summary>Whether one run of the script installs what was downloaded before (<c>NANNY_OFFLINE</c>). The agent sets it.</summary>
     [JsonIgnore]
     public bool IsOffline { get; init; }
+
+    /// <summary>The update of which this job installs one step (<c>NANNY_STEP</c>); null for a whole one. The agent sets it.</summary>
+    [JsonIgnore]
+    public JobId? StepOf { get; init; }
 
     /// <summary>True for the plan, rehearsal or upgrade of a release.</summary>
     [JsonIgnore]
@@ -210,8 +241,22 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     public IReadOnlyList<ApplicationOrder>? Applications { get; init; }
 
     /// <summary>Returns the job without what selects its packages or saves their versions, for one run of a repair.</summary>
-    public PatchJob WithoutSelection() =>
-        this with { SecurityOnly = false, Autoremove = false, Exclusions = [], Versions = null, SaveDays = null };
+    public PatchJob WithoutSelection() => this with
+    {
+        SecurityOnly = false,
+        Autoremove = false,
+        Exclusions = [],
+        Versions = null,
+        HeldVersions = null,
+        KeepsBlocks = true,
+        SaveDays = null,
+    };
+
+    /// <summary>True when its approved plan includes the removal of unused packages, which depends on all its updates.</summary>
+    public bool HasApprovedCleanup() => Autoremove && Plan is not null;
+
+    /// <summary>The same update as one of several steps, after its download. Only the last one removes unused packages.</summary>
+    public PatchJob AsStep(bool isLast) => this with { Autoremove = Autoremove && isLast, DownloadsFirst = false, Plan = null };
 }
 
 /// <summary>Patches a container, by one <c>pct exec</c>.</summary>
@@ -263,6 +308,21 @@ public sealed record PatchHost(JobId Id, int TimeoutSeconds, PatchMode Mode, IRe
     /// <summary>Also remove the kernels that apt no longer needs and that are older than the running one. Older agents don't.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RemovesOldKernels { get; init; }
+
+    /// <summary>Remove a kernel that this update adds and can't configure. Older agents don't.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RemovesBadKernels { get; init; }
+
+    /// <summary>Install only the fixes from Debian-Security. It needs <see cref="Inventories.Capability.DebianSecurity"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool DebianSecurity { get; init; }
+
+    /// <summary>
+    /// With <see cref="DebianSecurity"/>, on a node that follows another: it only installs the fixes that it had seen before this task of
+    /// the leading node. Null on the leading node itself.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JobId? FixesSeenBefore { get; init; }
 }
 
 /// <summary>
@@ -320,6 +380,21 @@ public sealed record RebootHost(JobId Id, int TimeoutSeconds) : Job(Id, TimeoutS
     /// <summary>What the agent does around a rolling update's reboot. It needs <see cref="Inventories.Capability.NodeUpdates"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RebootPlan? Plan { get; init; }
+
+    /// <summary>An older kernel to boot this once. It needs <see cref="Inventories.Capability.KernelRemoval"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? BootsKernel { get; init; }
+}
+
+/// <summary>Removes a node's kernel, and all newer ones. It must be newer than the running kernel.</summary>
+/// <param name="Id">The job.</param>
+/// <param name="TimeoutSeconds">How long it may take, 1 to 86400.</param>
+/// <param name="Release">Such as <c>7.0.14-1-pve</c>.</param>
+public sealed record RemoveKernel(JobId Id, int TimeoutSeconds, string Release) : Job(Id, TimeoutSeconds)
+{
+    /// <summary>True after a failed trial boot. Only that one kernel is removed then, and only if our update has added it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAutomatic { get; init; }
 }
 
 /// <summary>Finds out why a guest or the machine itself could not be patched: read-only checks, answered with a <see cref="Diagnosis"/>.</summary>

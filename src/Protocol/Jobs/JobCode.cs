@@ -141,6 +141,9 @@ public static class JobCode
     /// <summary>Health checks that passed before a run fail at its end, usually because one of the guest's providers has changed.</summary>
     public const string WorseAfterRun = "worse-after-run";
 
+    /// <summary>A machine fails its health checks only because a running service could not reload.</summary>
+    public const string ReloadFailed = "reload-failed";
+
     /// <summary>A restart with a check was not begun, for something that may have ended by the next try.</summary>
     public const string RestartPostponed = "restart-postponed";
 
@@ -167,6 +170,12 @@ public static class JobCode
 
     /// <summary>This agent cannot do that kind of job, or not on this kind of machine.</summary>
     public const string UnsupportedJob = "unsupported-job";
+
+    /// <summary>True for the code that the ledger gives a machine while it is down.</summary>
+    public static bool IsDown(string? code) => code is ProbeFailed or WorseAfterRun;
+
+    /// <summary>True for the code of a machine that fails its health checks, even if nothing is down yet.</summary>
+    public static bool IsUnhealthy(string? code) => IsDown(code) || code is ReloadFailed;
 
     /// <summary>True for the code of a bad update that was rolled back or reverted, so that nothing is down because of it.</summary>
     public static bool IsUndone(string? code) => code is RolledBack or Reverted;

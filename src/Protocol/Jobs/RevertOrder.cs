@@ -26,6 +26,14 @@ public sealed record RevertOrder(JobId Update)
     /// <summary>True when an earlier repair helped only for a while, so that another restart would prove nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRepeat { get; init; }
+
+    /// <summary>True when a newer update was examined in vain, so nothing is restarted unless this one has a suspect.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsContinued { get; init; }
+
+    /// <summary>True when there is nothing to revert. For older agents, <see cref="Update"/> then names no saved update.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool OnlyRestarts { get; init; }
 }
 
 /// <summary>The input for one run of a script's stage <c>survey</c> or <c>revert</c>.</summary>

@@ -3,8 +3,14 @@ namespace NannyOrleans.Protocol.Jobs;
 /// <summary>Puts the scripts of this release together from their files. The server and the agent both have those.</summary>
 public static class ScriptParts
 {
-    private static readonly string[] OfPackages = ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh"];
-    private static readonly string[] OfReverts = ["repair-services.sh", "written-files.sh", "save-packages.sh", "revert-packages.sh"];
+    private static readonly string[] OfPackages =
+        ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", "held-versions.sh"];
+
+    private static readonly string[] OfReverts =
+    [
+        "repair-services.sh", "written-files.sh", "external-data.sh", "locate-data.sh", "survey-data.sh", "save-packages.sh",
+        "revert-packages.sh",
+    ];
 
     /// <summary>True for the file that a script is named after.</summary>
     public static bool IsScript(string file) => file.EndsWith("-update.sh", StringComparison.Ordinal);
@@ -34,7 +40,7 @@ public static class ScriptParts
         [
             .. OfPackages, .. OfReverts, "apt-revert.sh",
             "apt-commands.sh", "apt-sources.sh", "apt-install.sh", "apt-security.sh", "apt-removals.sh", "apt-passwords.sh",
-            "apt-list.sh", name,
+            "apt-holds.sh", "apt-list.sh", "apt-debian-fixes.sh", name,
         ],
         "release-update.sh" =>
         [
@@ -46,13 +52,13 @@ public static class ScriptParts
         "compose-update.sh" =>
         [
             "common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh", "written-files.sh", "image-reverts.sh",
-            "compose-containers.sh", "compose-files.sh", "compose-jobs.sh", "compose-addresses.sh", "compose-projects.sh",
-            "compose-install.sh", name,
+            "external-data.sh", "compose-containers.sh", "compose-files.sh", "compose-jobs.sh", "compose-addresses.sh",
+            "compose-projects.sh", "compose-install.sh", name,
         ],
         "podman-update.sh" =>
         [
             "common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh", "written-files.sh", "image-reverts.sh",
-            name,
+            "external-data.sh", name,
         ],
         "application-update.sh" => ["common.sh", "applications.sh", "helper-script.sh", "helper-sources.sh", "helper-states.sh", name],
         _ => [.. OfPackages, name],

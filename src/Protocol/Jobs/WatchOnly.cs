@@ -23,11 +23,12 @@ public static class WatchOnly
         return allowed == asked ? allowed : null;
     }
 
-    // A check is still of use without them: it runs no version command, and fails for a container that is stopped.
+    // A check is still of use without them: it runs no version command, blocks no version, and fails for a container that is stopped.
     private static Job WithoutPermissions(Job job) => job switch
     {
+        PatchJob { BlockedVersions: not null } patch => WithoutPermissions(patch with { BlockedVersions = null, KeepsBlocks = true }),
         PatchGuest guest => guest with { AllowsCommands = false, StartStopped = false },
-        PatchHost host => host with { AllowsCommands = false, RemovesOldKernels = false },
+        PatchHost host => host with { AllowsCommands = false, RemovesOldKernels = false, RemovesBadKernels = false },
         PatchJob patch => patch with { AllowsCommands = false },
         _ => job,
     };
@@ -74,8 +75,11 @@ public static class WatchOnly
             SecurityOnly = job.SecurityOnly,
             Autoremove = job.Autoremove,
             Versions = job.Versions,
+            HeldVersions = job.HeldVersions,
+            KeepsBlocks = job.KeepsBlocks,
             Manifests = job.Manifests,
             KnownPackages = job.KnownPackages,
+            HealthyBootAt = job.HealthyBootAt,
             Applications = job.Applications,
             NeverRestart = job.NeverRestart,
             ListsRestarts = job.ListsRestarts,

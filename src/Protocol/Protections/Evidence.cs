@@ -54,6 +54,10 @@ public sealed record Evidence
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RepairReport? Repair { get; init; }
 
+    /// <summary>Whether clients were kept out; null unless an application was updated with <see cref="Protection.Isolate"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IsolationReport? Isolation { get; init; }
+
     /// <summary>True when a VM's own agent has paused its services for a rollback. They resume after <see cref="PauseTime"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaused { get; init; }
@@ -61,6 +65,10 @@ public sealed record Evidence
     /// <summary>Whether the guest is as before the update again.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RolledBack { get; init; }
+
+    /// <summary>The keys whose pending changes in Proxmox VE the rollback has discarded, separated by commas.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? DiscardedPending { get; init; }
 
     /// <summary>Why the guest did not, or would not, go back.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -74,13 +82,23 @@ public sealed record Evidence
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Vmid? RestoredAs { get; init; }
 
-    /// <summary>The kernel that a node has booted once and then fallen back from.</summary>
+    /// <summary>The kernel that a node has fallen back from after its trial boot, or that was removed as bad.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? FailedKernel { get; init; }
 
+    /// <summary>True when the checks after a node's reboot have found that the guest booted too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasBooted { get; init; }
+
     /// <summary>Adds how the rollback went.</summary>
-    public Evidence After(Evidence back) =>
-        this with { RolledBack = back.RolledBack, NoRollback = back.NoRollback, StillFailing = back.StillFailing, Backup = back.Backup };
+    public Evidence After(Evidence back) => this with
+    {
+        RolledBack = back.RolledBack,
+        DiscardedPending = back.DiscardedPending,
+        NoRollback = back.NoRollback,
+        StillFailing = back.StillFailing,
+        Backup = back.Backup,
+    };
 
     /// <summary>True when the update has made its guest worse, and the guest has stayed so.</summary>
     public bool LeavesWorse() => Failed is [_, ..] && !RolledBack && !IsReverted();
@@ -90,10 +108,10 @@ public sealed record Evidence
 
     /// <summary>True when no part is missing or too long. An agent may say anything.</summary>
     public bool IsSound() => new[] { Snapshot, Backup }.All(point => point is null || RestorePoint.IsSound(point))
-        && new[] { Unprotected, NoRollback, FailedKernel }.All(text => text is not { Length: > 4000 })
+        && new[] { Unprotected, NoRollback, FailedKernel, DiscardedPending }.All(text => text is not { Length: > 4000 })
         && new[] { Before ?? [], Failed ?? [], StillFailing ?? [] }.All(list => list.Count <= MaxProbes && list.All(IsSound))
         && (RemovedBackups ?? []) is { Count: <= MaxRemovedBackups } removed && removed.All(volume => volume is { Length: <= 500 })
-        && Repair?.IsSound() is not false
+        && Repair?.IsSound() is not false && Isolation?.IsSound() is not false
         && (Watched is null || (Watched.Count <= MaxProbes && Watched.All(name => name is { Length: <= 1000 })));
 
     private static bool IsSound(ProbeResult? probe) =>

@@ -25,10 +25,20 @@ public sealed record Protection
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Revert { get; init; }
 
+    /// <summary>Whether apt pins keep a guest's unattended-upgrades from reinstalling a bad version; off where no scope says.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? BlockBadVersions { get; init; }
+
+    /// <summary>Whether a guest is cut off from its clients while an application gets a new version; off where no scope says.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Isolate { get; init; }
+
     /// <summary>The most minutes of the guest's work, beside update and probes, that it loses by itself: 1 to 1440, else 15.</summary>
     public int? RollbackMinutes { get; init; }
 
-    /// <summary>Days until the snapshot is removed: 0 (once the probes pass) to 365, else 3.</summary>
+    /// <summary>
+    /// Days until the snapshot is removed: 0 (once the probes pass) to 365, else 3, or 7 for an application with isolate.
+    /// </summary>
     public int? KeepDays { get; init; }
 
     /// <summary>Whether a VM's snapshot includes its memory.</summary>
@@ -92,13 +102,17 @@ public sealed record Protection
     public DateTimeOffset RollbackBy(RestorePoint snapshot, TimeSpan? update) =>
         snapshot.At + update.GetValueOrDefault() + ProbeTime() + TimeSpan.FromMinutes(RollbackMinutes ?? 15);
 
-    /// <summary>Fills what is left out from a wider scope. <see cref="NeverRestart"/> is dropped: a job has a list of its own.</summary>
+    /// <summary>
+    /// Fills what is left out from a wider scope. <see cref="NeverRestart"/> and <see cref="BlockBadVersions"/> are dropped, because a job
+    /// has its own lists for them.
+    /// </summary>
     public Protection Over(Protection wider) => new()
     {
         Method = Method ?? wider.Method,
         Need = Need ?? wider.Need,
         Rollback = Rollback ?? wider.Rollback,
         Revert = Revert ?? wider.Revert,
+        Isolate = Isolate ?? wider.Isolate,
         RollbackMinutes = RollbackMinutes ?? wider.RollbackMinutes,
         KeepDays = KeepDays ?? wider.KeepDays,
         Memory = Memory ?? wider.Memory,

@@ -54,6 +54,10 @@ public sealed record ProtectionOrder(Protection Policy, string Owner)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HoldsServer { get; init; }
 
+    /// <summary>Why the server doesn't want the guest isolated although its protection asks for that; null for no reason.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? IsolationObstacle { get; init; }
+
     /// <summary>True in a nightly run. Earlier snapshots then stay until their date, and a backup of the last week is reused.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsNightly { get; init; }

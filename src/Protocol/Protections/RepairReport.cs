@@ -26,10 +26,18 @@ public sealed record RepairReport(IReadOnlyList<string> Restarted, IReadOnlyList
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPostponed { get; init; }
 
+    /// <summary>The unrelated packages that were reverted without effect and then installed again; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Reinstalled { get; init; }
+
+    /// <summary>Those of <see cref="Reverted"/> that went back with the snapshot before their own step; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? RolledBack { get; init; }
+
     /// <summary>Lists the versions that must not be installed again, by name.</summary>
     public Dictionary<string, string> ListHeldVersions() =>
-        Reverted.Where(package => package is { IsHeld: true, Version: not "" }).DistinctBy(package => package.Name)
-            .ToDictionary(package => package.Name, package => package.Version);
+        Reverted.Where(package => package.IsHeld && (package.Version is not "" || RolledBack?.Contains(package.Name) is true))
+            .DistinctBy(package => package.Name).ToDictionary(package => package.Name, package => package.Version);
 
     /// <summary>True when no part is missing or too long. An agent may say anything.</summary>
     public bool IsSound()
@@ -39,7 +47,9 @@ public sealed record RepairReport(IReadOnlyList<string> Restarted, IReadOnlyList
             return false;
         }
 
-        return Restarted.All(name => name is { Length: <= 300 }) && Reverted.All(package => package?.IsSound() is true);
+        string[] others = [.. Reinstalled ?? [], .. RolledBack ?? []];
+        return others.Length <= MaxReverted && Restarted.Concat(others).All(name => name is { Length: <= 300 })
+            && Reverted.All(package => package?.IsSound() is true);
     }
 }
 

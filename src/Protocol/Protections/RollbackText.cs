@@ -1,3 +1,5 @@
+using NannyOrleans.Protocol.Jobs;
+
 namespace NannyOrleans.Protocol.Protections;
 
 /// <summary>Reads the message of an update that was rolled back, in the words of today's agents and of released ones.</summary>
@@ -18,6 +20,19 @@ public static class RollbackText
         Beginnings.FirstOrDefault(title => message.StartsWith(title, StringComparison.Ordinal)) is { } found
             ? message[found.Length..]
             : null;
+
+    /// <summary>Shortens the message of a rollback or revert to its first sentence, which names what has failed.</summary>
+    public static string Shorten(string code, string message)
+    {
+        var first = message.Split(". ", 2)[0].TrimEnd('.');
+        if (code is JobCode.Reverted)
+        {
+            return $"{first}.";
+        }
+
+        first = FindCause(first) ?? first;
+        return first is "" ? $"{Title}." : $"{Title}: {char.ToLowerInvariant(first[0])}{first[1..]}.";
+    }
 
     /// <summary>Returns whether the message says that the update was not the cause.</summary>
     public static bool IsCleared(string message) => message.EndsWith(SameNow, StringComparison.Ordinal);

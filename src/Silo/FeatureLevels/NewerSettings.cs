@@ -14,11 +14,13 @@ namespace NannyOrleans.Silo.FeatureLevels;
 /// </summary>
 public static class NewerSettings
 {
-    /// <summary>Asks the gate for a protection with <c>keep_backups</c> or <c>revert</c>.</summary>
+    /// <summary>Asks the gate for a protection with a field that an older silo would drop.</summary>
     public static async Task<Refusal?> RefusedByOlderRelease(this IGrainFactory grains, Protection? protection) => protection switch
     {
         { KeepBackups: not null } => await grains.RefusedByOlderRelease("Setting keep_backups"),
         { Revert: not null } => await grains.RefusedByOlderRelease("Setting revert"),
+        { BlockBadVersions: not null } => await grains.RefusedByOlderRelease("Setting block_bad_versions"),
+        { Isolate: not null } => await grains.RefusedByOlderRelease("Setting isolate"),
         _ => null,
     };
 
@@ -28,6 +30,10 @@ public static class NewerSettings
         { RemoveSnapshots: true } => await grains.RefusedByOlderRelease("Setting remove_snapshots"),
         { AcceptWarnings: not null } => await grains.RefusedByOlderRelease("Setting accept_warnings"),
         { RemoveOldKernels: true } => await grains.RefusedByOlderRelease("Setting remove_old_kernels"),
+        { RemoveBadKernels: true } => await grains.RefusedByOlderRelease("Setting remove_bad_kernels"),
+        { RemoveKernel: not null } => await grains.RefusedByOlderRelease("Reverting a kernel"),
+        { DebianSecurity: true } => await grains.RefusedByOlderRelease("Setting debian_security"),
+        { AcceptNewerVersions: true } => await grains.RefusedByOlderRelease("Setting accept_newer_versions"),
         { RestartCeph: true } => await grains.RefusedByOlderRelease("Setting restart_ceph"),
         _ => null,
     };

@@ -1,4 +1,5 @@
 using NannyOrleans.Agent.Diagnoses;
+using NannyOrleans.Agent.Linux;
 
 namespace NannyOrleans.Agent.Tests.Diagnoses;
 

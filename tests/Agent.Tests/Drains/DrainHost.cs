@@ -17,6 +17,7 @@ internal sealed class DrainHost : IDisposable
 
     private const string Pvenode = """
         for vms; do :; done
+        echo "$*" >>$root/arguments
         echo "$1 $vms" >>$root/calls
         for vmid in $(echo $vms | tr , ' '); do
             [ ! -e $root/stuck-$vmid ] || continue

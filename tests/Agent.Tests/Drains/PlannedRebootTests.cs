@@ -35,6 +35,14 @@ public sealed class PlannedRebootTests : IDisposable
     }
 
     [Fact]
+    public async Task A_guest_gets_the_shutdown_time_of_Proxmox_and_not_that_of_the_whole_drain()
+    {
+        await Run(Job);
+
+        Assert.StartsWith("stopall --force-stop 0 --vms 102\n", host.Files.Read("arguments"));
+    }
+
+    [Fact]
     public async Task A_guest_that_does_not_shut_down_calls_the_reboot_off_before_its_NAS_is_stopped()
     {
         host.Files.Write("stuck-101", string.Empty);

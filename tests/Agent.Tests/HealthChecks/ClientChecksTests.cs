@@ -281,6 +281,12 @@ public sealed class ClientChecksTests
     [InlineData("memcached", "VERSION 1.6.38\r\n", "version\r\n", null)]
     [InlineData("MQTT", " \u0002\0\0", "\u0010 \0\u0004MQTT", null)]
     [InlineData("MQTT", " \u0002\0\u0005", "\u0010 \0\u0004MQTT", "it refuses clients with code 5")]
+    [InlineData("PostgreSQL", "R\0\0\0\b\0\0\0\u0003", "\0\0\03\0\u0003\0\0user\0nannyorleans-probe\0", null)]
+    [InlineData("PostgreSQL", "E\0\0\0\u0013SFATAL\0C53300\0\0", "", "it refuses clients with code 53300")]
+    [InlineData("PostgreSQL", "E\0\0\0\u0013SFATAL\0C57P03\0\0", "", "it is still starting")]
+    [InlineData("PostgreSQL", "Ecould not fork", "", "no answer")]
+    [InlineData("MySQL", "\b\0\0\0\n11.8.3\0", "", null)]
+    [InlineData("MySQL", "\u0017\0\0\0\u00FF\u0010\u0004Too many connections", "", "it refuses clients with code 1040")]
     public async Task A_known_server_must_still_greet_and_gets_no_login(string protocol, string greeting, string heard, string? failure)
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -289,11 +295,11 @@ public sealed class ClientChecksTests
         var check = Greeting.Repeat(before, new([IPAddress.Loopback], null), Patient, default);
         var buffer = new byte[100];
         using var socket = await listener.AcceptSocketAsync();
-        await socket.SendAsync(Encoding.ASCII.GetBytes(greeting));
+        await socket.SendAsync(Encoding.Latin1.GetBytes(greeting));
         var length = await socket.ReceiveAsync(buffer);
         socket.Shutdown(SocketShutdown.Send);
 
-        Assert.Equal(heard, Encoding.ASCII.GetString(buffer, 0, protocol is "MQTT" ? heard.Length : length));
+        Assert.Equal(heard, Encoding.ASCII.GetString(buffer, 0, protocol is "MQTT" or "PostgreSQL" ? heard.Length : length));
         Assert.Equal(failure, (await check).Failure?.ToString());
     }
 
@@ -302,7 +308,9 @@ public sealed class ClientChecksTests
     [InlineData("smbd", 445, "SMB")]
     [InlineData("ser2net", 1883, null)]
     [InlineData("sshd", 2222, null)]
-    [InlineData("mariadbd", 3306, null)]
+    [InlineData("mariadbd", 3306, "MySQL")]
+    [InlineData("mariadbd", 4567, null)]
+    [InlineData("haproxy", 3306, null)]
     public void Only_a_known_server_on_its_standard_port_is_greeted(string program, int port, string? protocol) =>
         Assert.Equal(protocol, RequestRules.FindGreetingProtocol(new("tcp", IPAddress.Any, port, program)));
 

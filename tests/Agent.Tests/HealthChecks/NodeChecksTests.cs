@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Tests.Protections;
+using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Health.Checks;
 using NannyOrleans.Health.Comparisons;
 
@@ -15,6 +16,7 @@ public sealed class NodeChecksTests : IDisposable
 {
     private const string Setup = """
         mkdir -p dev/dri sys/class/net/enp5s0 sys/class/net/tap100i0 sys/bus/usb/devices/1-2 && touch dev/dri/renderD128
+        touch dev/fb0 dev/apex_0
         for port in enp5s0 tap100i0; do ln -s ../vmbr1 sys/class/net/$port/master && echo up >sys/class/net/$port/operstate; done
         echo 051d >sys/bus/usb/devices/1-2/idVendor && echo 0002 >sys/bus/usb/devices/1-2/idProduct
         add_device() { mkdir -p $pci/0000:$1 && echo $2 >$pci/0000:$1/class && ln -s ../../drivers/$3 $pci/0000:$1/driver; }
@@ -33,6 +35,8 @@ public sealed class NodeChecksTests : IDisposable
     [InlineData(":", "")]
     [InlineData("rm -r sys/class/net/tap100i0 $pci/0000:02:00.0/driver $pci/0000:00:1f.4/driver", "")]
     [InlineData("ln -sfn ../../drivers/mpi3mr $pci/0000:01:00.0/driver", "")]
+    [InlineData("rm dev/fb0", "")]
+    [InlineData("rm dev/apex_0", "")] // its container is stopped
     [InlineData("rm dev/dri/renderD128", "device /dev/dri/renderD128 is gone")]
     [InlineData("rm -r sys/bus/usb/devices/1-2", "device USB 051d:0002 is gone")]
     [InlineData("rm -r $pci/0000:02:00.0", "device PCI 0000:02:00.0 is gone")]
@@ -43,7 +47,10 @@ public sealed class NodeChecksTests : IDisposable
     [InlineData("sed -i 's/active\":1/active\":0/' storages", "storage nas: it is not active")]
     public async Task A_change_is_compared_with_what_worked_before(string change, string failure)
     {
-        host.Container("dev0: /dev/dri/renderD128,gid=44\n");
+        host.Container("dev0: /dev/dri/renderD128,gid=44\nlxc.mount.entry: /dev/fb0 dev/fb0 none bind,optional,create=file\n");
+        host.Files.Container(101, "dev0: /dev/apex_0\n");
+        host.Files.Runs(100);
+        using var vm = host.Files.RunVm(200);
         host.Files.Command("pvesh", "cat $root/storages");
         host.Files.Command("corosync-cfgtool", "cat $root/links");
         await RunShell(Setup);

@@ -19,6 +19,7 @@ public sealed class RunCheckTests
     [InlineData(true, false, false, 1, "It depends on db, which this run has changed. Restarting dovecot did not help.")]
     [InlineData(false, true, false, 0, "It depends on db, which this run has changed.")]
     [InlineData(true, true, true, 0, "It depends on db, which is failing its health checks, so fix that first.")]
+    [InlineData(false, true, true, 0, "It depends on db, which is failing its health checks, so fix that first.")]
     public async Task After_a_run_a_broken_service_is_restarted_once_if_that_is_allowed_and_can_help(
         bool isAllowed, bool doesHelp, bool isProviderDown, int restarts, string message)
     {
@@ -28,6 +29,7 @@ public sealed class RunCheckTests
         var order = host.Job.Protection!;
         var before = await new HealthChecker(host.Files.Host, host.Storage.Guest, order, clock, default).CheckBefore();
         host.Files.Write("units-12", Failed);
+        host.Files.Write("logs", "connection refused\n");
         host.Files.Write("on-repair", doesHelp ? "cp $root/units-13 $root/units-12" : ":");
         var look = new LaterLook([], IsWorse: false) { IsAfterRun = true, Repair = isAllowed ? new([]) : null };
         order = order with { Before = before, Look = look, Providers = [Database with { IsFailing = isProviderDown }] };
@@ -44,7 +46,9 @@ public sealed class RunCheckTests
         Assert.Equal(restarts, host.Trace.Split(", ").Count(step => step is "repair dovecot"));
         Assert.Equal(isRepaired ? null : JobCode.WorseAfterRun, end.Code);
         Assert.Equal(isRepaired ? ["unit dovecot.service"] : [], end.Evidence!.Watched ?? []);
+        Assert.Equal(isAllowed && isProviderDown, end.Evidence.Repair?.IsPostponed is true);
         Assert.EndsWith(message, end.Detail ?? end.Warning);
+        Assert.Equal(["connection refused"], File.ReadLines(entry.Log));
     }
 
     [Theory]

@@ -42,6 +42,19 @@ public sealed class KernelReadinessTests : IDisposable
         Assert.Contains(problem ?? string.Empty, found ?? string.Empty, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("updates/dkms/nvidia-current.ko:\nupdates/dkms/nvidia-current-uvm.ko:\n", true)]
+    [InlineData("updates/dkms/nvidia-current.ko:\n", false)]
+    public async Task Modules_whose_files_DKMS_has_renamed_are_compared_by_their_files(string modules, bool isReady)
+    {
+        host.Write("proc/modules", "nvidia 5 0 - Live 0x0 (POE)\nnvidia_uvm 5 0 - Live 0x0 (POE)\n");
+        host.Write($"lib/modules/{Old}/modules.dep", "updates/dkms/nvidia-current.ko:\nupdates/dkms/nvidia-current-uvm.ko:\n");
+        host.Write($"lib/modules/{New}/modules.dep", modules);
+        host.Write($"boot/initrd.img-{New}", "new");
+
+        Assert.Equal(isReady, await new KernelReadiness(host.Host).FindProblem(Old, New, default) is null);
+    }
+
     /// <summary>What Debian's own DKMS, dpkg and kernel packages have left behind.</summary>
     [BeforeRelease] // It needs the base system of the boot loaders.
     [Theory]

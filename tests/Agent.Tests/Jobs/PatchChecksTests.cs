@@ -51,6 +51,20 @@ public sealed class PatchChecksTests
     }
 
     [Fact]
+    public void Blocked_versions_reach_the_script_and_survive_a_revert_and_a_watch_only_check()
+    {
+        var script = Good.Script with { Signer = ScriptSigner.Catalogue };
+        var check = Good with { Mode = PatchMode.DryRun, Script = script, HeldVersions = ["nginx=2"], BlockedVersions = ["nginx=2"] };
+
+        Assert.Equal(["NANNY_HELD_VERSIONS=nginx=2", "NANNY_BLOCKED_VERSIONS=nginx=2"], ListVariables(check));
+        Assert.Equal(["NANNY_HELD_VERSIONS=nginx=2", "NANNY_KEEP_BLOCKS=1"], ListVariables((PatchJob)WatchOnly.Admit(check)!));
+        Assert.Equal(["NANNY_KEEP_BLOCKS=1"], ListVariables(Good.WithoutSelection()));
+
+        static IEnumerable<string> ListVariables(PatchJob job) =>
+            PatchChecks.Command(job, isHost: true).Where(word => word.StartsWith("NANNY_", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void The_id_of_the_known_list_of_packages_reaches_the_script_only_as_a_hash()
     {
         var id = new string('a', 64);

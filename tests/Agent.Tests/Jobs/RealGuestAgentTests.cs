@@ -268,7 +268,7 @@ public sealed class RealGuestAgentTests(GuestAgentVm vm) : IClassFixture<GuestAg
     {
         string[] parts =
         [
-            "common", "services", "service-kinds", "package-list", "downloads",
+            "common", "services", "service-kinds", "package-list", "downloads", "held-versions", "apt-holds",
             "apt-commands", "apt-sources", "apt-install", "apt-security", "apt-removals", "apt-passwords", "apt-list", "apt-update",
         ];
         return string.Concat(parts.Select(part => File.ReadAllText($"{AppContext.BaseDirectory}Scripts/{part}.sh")));

@@ -71,6 +71,7 @@ public sealed class WatchOnlyTests : IAsyncLifetime
             new SetMaintenance(id, 60, other, On: true),
             new SetCephFlag(id, 60, SetCephFlag.Allowed, On: true),
             new RestartCeph(id, 60, "osd.1"),
+            new RemoveKernel(id, 60, "7.0.14-1-pve"),
             new MigrateGuest(id, 60, Guest, other),
             new PowerGuest(id, 60, Guest, On: false),
             new UpgradeAgent(id, 60, "9-1"),

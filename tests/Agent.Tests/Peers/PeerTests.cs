@@ -1,8 +1,10 @@
 using System.Net;
 using System.Text;
+using NannyOrleans.Agent.Configuration;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Agent.Peers;
 using NannyOrleans.Agent.Proxmox;
+using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 
@@ -21,6 +23,19 @@ public sealed class PeerTests : IDisposable
     private Host Host => new(root, string.Empty);
 
     public void Dispose() => Directory.Delete(root, recursive: true);
+
+    [Theory]
+    [InlineData(1_000, true)]
+    [InlineData(130_000, false)]
+    public void A_routing_table_that_holds_a_blocklist_is_not_read(int routes, bool isRead)
+    {
+        using var host = new LabHost();
+        host.Write("route", string.Concat(Enumerable.Repeat($"{"*\t0100000A\t00000000\t0005",-127}\n", routes)));
+
+        var text = new PeerDiscovery(host.Host, ContainerProbe.LxcAttach, TimeProvider.System).ReadText(host.Host.At("/route"));
+
+        Assert.Equal(isRead, text.Length > 0);
+    }
 
     [Theory]
     [InlineData("0200000A:1F40 0300000A:B26E 06", "client 10.0.0.3 8000")] // TIME_WAIT

@@ -28,6 +28,16 @@ public sealed class PointRemovalTests : IDisposable
         steps = new(host.Files.Host, entry, host.Clock, default);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_snapshot_that_is_kept_after_a_failure_is_never_removed_for_a_migration(bool isKept)
+    {
+        host.Container("rootfs: local-zfs:subvol-100-disk-0,size=8G\n" + StorageHost.Snapshot(3, isKept));
+
+        Assert.Equal(isKept, PointRemoval.AgainstMove(await host.Guest.Read(), host.Clock.GetUtcNow()) is not null);
+    }
+
     [Fact]
     public async Task A_snapshot_of_ours_is_removed_once_however_often_that_is_asked()
     {

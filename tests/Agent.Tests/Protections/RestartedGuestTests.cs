@@ -74,6 +74,16 @@ public sealed class RestartedGuestTests : IDisposable
         Assert.True(await Run("other", new([], IsWorse: false) { IsAfterRestart = true }, null) is { Code: not null, Evidence: null });
     }
 
+    [Fact]
+    public async Task The_pending_changes_that_the_reboot_has_applied_are_named()
+    {
+        host.Container(100, "hostname: web-01\n\n[pve:pending]\nfeatures: fuse=1\nswap: 0\n");
+        var before = await Before();
+        host.Container(100, "hostname: web-01\nfeatures: fuse=1\n\n[pve:pending]\nswap: 0\n");
+        var end = await After(before);
+        Assert.Equal((null, "the reboot has applied its pending changes in Proxmox VE (features)"), (end.Code, end.Warning));
+    }
+
     private async Task<IReadOnlyList<ProbeResult>> Before() =>
         (await Run("before", new([], IsWorse: false) { IsBeforeRestart = true }, null)).Evidence!.Before!;
 

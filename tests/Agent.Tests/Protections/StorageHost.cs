@@ -74,7 +74,7 @@ internal sealed class StorageHost : IDisposable
         Files.Command("pvesh", """
             echo "$2" >>$root/questions
             case $1:$2 in
-              set:*) echo "pvesh $*" >>$root/calls ;;
+              set:*) echo "pvesh $*" >>$root/calls; [ ! -e $root/on-describe ] || . $root/on-describe ;;
               */feature) echo '{"hasFeature":1}' ;;
               get:/cluster/backup) cat $root/jobs ;;
               */schedule-analyze) cat $root/runs-$4 ;;

@@ -39,6 +39,9 @@ internal sealed class UpgradeHost : IAsyncDisposable
               repair) step repair "$6"; printf 'restarted\t%s\n' "$6" ;;
               repairable) printf 'restarted\t%s\n' "$6" ;;
               writes) cat $root/written ${6:+$root/written-when-paused} 2>/dev/null; echo end ;;
+              logs) cat $root/logs 2>/dev/null || : ;;
+              stops) printf 'guest\n@now\t%s\n' $(date +%s); cat $root/stops; echo end ;;
+              databases) echo guest; cat $root/databases-$(cat $root/release); echo end ;;
               resume) step resume ;;
               *) exec "$@" ;;
             esac ;;
@@ -145,6 +148,12 @@ internal sealed class UpgradeHost : IAsyncDisposable
             """);
     }
 
+    /// <summary>Lets pvesh change the description of a snapshot.</summary>
+    public void SavesDescriptions() => Files.Write("on-describe", """
+        name=${2%/config}
+        sed -i "/^\[${name##*/}\]/{n;s/.*/#$4/}" $root/etc/pve/nodes/pve1/lxc/100.conf
+        """);
+
     public void JoinHa() => Files.Write("etc/pve/ha/resources.cfg", "ct: 100\n\tstate started\n");
 
     /// <summary>Runs a job, or goes on with it as a restarted agent does.</summary>
@@ -152,7 +161,10 @@ internal sealed class UpgradeHost : IAsyncDisposable
     {
         var clock = storage.Clock;
         var node = storage.Node with { Stopping = stopping };
-        var patches = new PatchHandler(Files.Host, node.Name, node.Reads, scripts, clock, NullLogger.Instance);
+        var patches = new PatchHandler(Files.Host, node.Name, node.Reads, scripts, clock, NullLogger.Instance)
+        {
+            RunsUpdateCommands = true,
+        };
         using var handler = new ProtectionHandler(Files.Host, node, patches, null!, clock);
         var journal = new JobJournal(Files.Host, clock);
         var entry = journal.Find(job.Id) ?? journal.Add(job);

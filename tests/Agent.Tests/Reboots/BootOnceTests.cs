@@ -1,3 +1,4 @@
+using NannyOrleans.Agent.Inventories;
 using NannyOrleans.Agent.Tests.Protections;
 using static NannyOrleans.Agent.Tests.Reboots.EmulatedBootLoader;
 
@@ -5,7 +6,7 @@ namespace NannyOrleans.Agent.Tests.Reboots;
 
 [BeforeRelease]
 [Collection(nameof(EmulatedSystem))]
-public sealed class GrubBootOnceTests(GrubOnLvm vm) : BootOnceTests(vm), IClassFixture<GrubOnLvm>
+public sealed partial class GrubBootOnceTests(GrubOnLvm vm) : BootOnceTests(vm), IClassFixture<GrubOnLvm>
 {
     /// <summary>The control, and the reason for an entry of our own: GRUB can't clear its mark on LVM.</summary>
     [Fact]
@@ -33,10 +34,6 @@ public sealed class GrubBootOnceTests(GrubOnLvm vm) : BootOnceTests(vm), IClassF
     [InlineData("ip link set eth0 nomaster", "network port with a link")]
     [InlineData("umount /boot/efi", "No EFI system partition")]
     [InlineData("mount -t tmpfs none /sys/firmware", "legacy BIOS")]
-    [InlineData(
-        "cd /sys/firmware/efi && mount -t tmpfs none efivars "
-        + @"&& printf '\6\0\0\0\1' >efivars/SecureBoot-8be4df61-93ca-11d2-aa0d-00e098032b8c",
-        "Secure Boot is on")]
     public async Task Another_layout_is_refused(string change, string reason)
     {
         await Vm.Run(change);
@@ -58,13 +55,154 @@ public sealed class SystemdBootOnceTests(SystemdBoot vm) : BootOnceTests(vm), IC
         Assert.Contains("has not reached the ESP", await Vm.Fails($"{Script} arm {Vm.New}"), StringComparison.Ordinal);
         await AssertNothingIsLeft();
     }
+
+    [Fact]
+    public async Task Secure_Boot_is_refused()
+    {
+        await Vm.Run("cd /sys/firmware/efi && mkdir /run/variables && cp efivars/Loader* /run/variables "
+            + @"&& printf '\6\0\0\0\1' >/run/variables/SecureBoot-8be4df61-93ca-11d2-aa0d-00e098032b8c "
+            + "&& mount --bind /run/variables efivars");
+
+        Assert.Contains("Secure Boot is only supported with GRUB", await Vm.Fails($"{Script} arm {Vm.New}"), StringComparison.Ordinal);
+        await Vm.Fails($"test -e {State}");
+    }
 }
 
-/// <summary>What <c>boot-once.sh</c> must do with either boot loader. No agent and no server run in the machine.</summary>
-public abstract class BootOnceTests(EmulatedBootLoader vm) : IAsyncLifetime
+[BeforeRelease]
+[Collection(nameof(EmulatedSystem))]
+public sealed class SecureBootOnceTests(SecureGrubOnLvm vm) : TrialBootTests(vm), IClassFixture<SecureGrubOnLvm>;
+
+/// <summary>What else <c>boot-once.sh</c> must do with either boot loader.</summary>
+public abstract class BootOnceTests(EmulatedBootLoader vm) : TrialBootTests(vm)
 {
-    private const string Pin = "/etc/kernel/proxmox-boot-pin";
-    private const string WaitForVerdict =
+    [Fact]
+    public async Task A_kernel_that_ends_in_emergency_mode_falls_back_and_is_not_tried_again()
+    {
+        const string Helper = "/usr/sbin/mount.data";
+        await Vm.Run($@"printf '#!/bin/sh\n[ $(uname -r) != {Vm.New} ] && exec mount -t tmpfs none $2\n' >{Helper}");
+        await Vm.Run($"chmod 755 {Helper} && mkdir /data && echo 'none /data data defaults 0 0' >>/etc/fstab");
+        await Vm.Run($"NANNY_BOOT_SECONDS=60 {Script} arm {Vm.New}");
+        var shownBefore = (await Vm.ReadConsole()).Length;
+        await Vm.Reboot(); // no shell answers in emergency mode
+
+        await AssertHasFallenBack("the boot did not get past mounting the file systems, as in emergency mode");
+        Assert.Single((await Vm.ReadConsole())[shownBefore..].Split("You are in emergency mode").Skip(1));
+        Assert.Equal(new BootEntry(Vm.Old, HasImage: true, HasInitrd: true), await Vm.ReadDefault());
+    }
+
+    [Fact]
+    public async Task The_pin_moves_to_a_fix_below_a_failed_kernel_and_ends_when_that_kernel_is_removed()
+    {
+        const string Failed = "99.0.1-1-pve";
+        await Vm.Run($"cd /boot && cp vmlinuz-{Vm.New} vmlinuz-{Failed} && cp /lab/initrd-no-root initrd.img-{Failed}");
+        await Vm.Run($"proxmox-boot-tool kernel pin {Vm.Old} && proxmox-boot-tool refresh && mkdir -p {State} && cp -p {Pin} {State}/pin");
+        await Vm.Run($@"printf '{Failed}\nit did not finish booting\n' >{State}/failed");
+        await Arm();
+        await Vm.Reboot();
+        await Vm.Run(WaitForVerdict);
+
+        Assert.Equal(Vm.New, await Vm.ReadKernel());
+        Assert.Equal($"{Failed}\nit did not finish booting\n{Vm.New}\n", await Vm.Run($"cat {State}/failed {Pin}"));
+        Assert.Equal(new BootEntry(Vm.New, HasImage: true, HasInitrd: true), await Vm.ReadDefault());
+        await Vm.Run($"rm /boot/*-{Failed} && {Script} settle {Vm.New}");
+        await AssertNothingIsLeft();
+    }
+
+    [Fact]
+    public async Task After_a_hang_a_reset_brings_the_old_kernel()
+    {
+        await Vm.Run($"cp /lab/initrd-hang /boot/initrd.img-{Vm.New}");
+        await Arm();
+        await Vm.RebootAndResetAt("lab-hangs");
+
+        await AssertHasFallenBack("it did not finish booting");
+    }
+
+    [Fact]
+    public async Task A_kernel_that_renames_the_network_card_falls_back_and_gets_another_try_once_that_is_fixed()
+    {
+        const string Link = "/etc/systemd/network/10-renamed.link";
+        await Vm.Run($@"printf '[Match]\nKernelVersion={Vm.New}\nOriginalName=eth0\n[Link]\nName=eth0np0\n' >{Link}");
+        await Vm.Run($"NANNY_BOOT_SECONDS=30 {Script} arm {Vm.New}"); // too short for a healthy boot on a busy machine
+        await Vm.Reboot();
+
+        // On a busy machine, the new kernel has already given up by the time that a shell answers.
+        if (await Vm.ReadKernel() == Vm.New)
+        {
+            await Vm.Booted();
+        }
+
+        await AssertHasFallenBack("vmbr0 had no link or address");
+        await Vm.Run($"rm {Link}");
+        await Arm();
+        await Vm.Reboot();
+        await Vm.Run(WaitForVerdict);
+        Assert.Equal(Vm.New, await Vm.ReadKernel());
+        await AssertNothingIsLeft();
+    }
+
+    [Fact]
+    public async Task An_owners_pin_is_left_alone()
+    {
+        await Vm.Run($"proxmox-boot-tool kernel pin {Vm.Old} && proxmox-boot-tool refresh");
+
+        Assert.Contains("that pin is left alone", await Vm.Fails($"{Script} arm {Vm.New}"), StringComparison.Ordinal);
+        await Vm.Run($"{Script} remove");
+        await AssertNothingIsLeft(exceptPin: true);
+    }
+
+    [Fact]
+    public async Task The_removal_ends_a_trial_that_is_prepared()
+    {
+        await Arm();
+        await Vm.Run($"{Script} remove");
+
+        await AssertNothingIsLeft();
+    }
+
+    [Fact]
+    public async Task After_a_power_cut_at_any_step_of_the_preparation_it_boots_and_no_pin_is_forgotten()
+    {
+        var step = 1;
+        for (; await IsCutShort(step, $"{Script} arm {Vm.New}"); step++)
+        {
+            await Vm.Run(WaitForVerdict);
+            await AssertNothingIsLeft();
+            await Vm.Restore();
+        }
+
+        Assert.Equal(6, step);
+    }
+
+    [Fact]
+    public async Task After_a_power_cut_at_any_step_of_the_cleanup_it_boots_and_no_pin_is_forgotten()
+    {
+        await Arm();
+        await Vm.Run("touch /lab/hold");
+        await Vm.Reboot();
+        await Vm.Save("booted");
+        var step = 1;
+        for (; await IsCutShort(step, $"rm /lab/hold; {WaitForVerdict}"); step++)
+        {
+            await Vm.Run($"rm -f /lab/hold; {WaitForVerdict}");
+            await AssertNothingIsLeft();
+            await Vm.Restore("booted");
+        }
+
+        Assert.Equal(4, step);
+    }
+
+    // Resets the machine in place of a step's second sync, when Linux would find its changes and GRUB would not. False when the command
+    // has fewer steps.
+    private async Task<bool> IsCutShort(int step, string command) =>
+        !(await Vm.Run($"echo {2 * step} >/run/cut; {command} && echo survived")).Contains("survived", StringComparison.Ordinal);
+}
+
+/// <summary>A good and a bad trial, which every supported layout must pass. No agent and no server run in the machine.</summary>
+public abstract class TrialBootTests(EmulatedBootLoader vm) : IAsyncLifetime
+{
+    protected const string Pin = "/etc/kernel/proxmox-boot-pin";
+    protected const string WaitForVerdict =
         "while systemctl is-active -q nanny-boot-once || systemctl list-jobs | grep -q nanny; do sleep 1; done";
 
     protected EmulatedBootLoader Vm => vm;
@@ -109,90 +247,6 @@ public abstract class BootOnceTests(EmulatedBootLoader vm) : IAsyncLifetime
         Assert.Equal(vm.Old, await vm.ReadKernel());
     }
 
-    [Fact]
-    public async Task After_a_hang_a_reset_brings_the_old_kernel()
-    {
-        await vm.Run($"cp /lab/initrd-hang /boot/initrd.img-{vm.New}");
-        await Arm();
-        await vm.RebootAndResetAt("lab-hangs");
-
-        await AssertHasFallenBack("it did not finish booting");
-    }
-
-    [Fact]
-    public async Task A_kernel_that_renames_the_network_card_falls_back_and_gets_another_try_once_that_is_fixed()
-    {
-        const string Link = "/etc/systemd/network/10-renamed.link";
-        await vm.Run($@"printf '[Match]\nKernelVersion={vm.New}\nOriginalName=eth0\n[Link]\nName=eth0np0\n' >{Link}");
-        await vm.Run($"NANNY_BOOT_SECONDS=30 {Script} arm {vm.New}"); // too short for a healthy boot on a busy machine
-        await vm.Reboot();
-
-        // On a busy machine, the new kernel has already given up by the time that a shell answers.
-        if (await vm.ReadKernel() == vm.New)
-        {
-            await vm.Booted();
-        }
-
-        await AssertHasFallenBack("vmbr0 had no link or address");
-        await vm.Run($"rm {Link}");
-        await Arm();
-        await vm.Reboot();
-        await vm.Run(WaitForVerdict);
-        Assert.Equal(vm.New, await vm.ReadKernel());
-        await AssertNothingIsLeft();
-    }
-
-    [Fact]
-    public async Task An_owners_pin_is_left_alone()
-    {
-        await vm.Run($"proxmox-boot-tool kernel pin {vm.Old} && proxmox-boot-tool refresh");
-
-        Assert.Contains("that pin is left alone", await vm.Fails($"{Script} arm {vm.New}"), StringComparison.Ordinal);
-        await vm.Run($"{Script} remove");
-        await AssertNothingIsLeft(exceptPin: true);
-    }
-
-    [Fact]
-    public async Task The_removal_ends_a_trial_that_is_prepared()
-    {
-        await Arm();
-        await vm.Run($"{Script} remove");
-
-        await AssertNothingIsLeft();
-    }
-
-    [Fact]
-    public async Task After_a_power_cut_at_any_step_of_the_preparation_it_boots_and_no_pin_is_forgotten()
-    {
-        var step = 1;
-        for (; await IsCutShort(step, $"{Script} arm {vm.New}"); step++)
-        {
-            await vm.Run(WaitForVerdict);
-            await AssertNothingIsLeft();
-            await vm.Restore();
-        }
-
-        Assert.Equal(6, step);
-    }
-
-    [Fact]
-    public async Task After_a_power_cut_at_any_step_of_the_cleanup_it_boots_and_no_pin_is_forgotten()
-    {
-        await Arm();
-        await vm.Run("touch /lab/hold");
-        await vm.Reboot();
-        await vm.Save("booted");
-        var step = 1;
-        for (; await IsCutShort(step, $"rm /lab/hold; {WaitForVerdict}"); step++)
-        {
-            await vm.Run($"rm -f /lab/hold; {WaitForVerdict}");
-            await AssertNothingIsLeft();
-            await vm.Restore("booted");
-        }
-
-        Assert.Equal(4, step);
-    }
-
     protected async Task AssertNothingIsLeft(bool exceptPin = false)
     {
         Assert.Equal(string.Empty, await vm.Run("find /etc -name '*nanny*boot*' -o -name boot-once"));
@@ -203,14 +257,9 @@ public abstract class BootOnceTests(EmulatedBootLoader vm) : IAsyncLifetime
         Assert.Equal(exceptPin, defaults.Any(line => line.Contains(vm.Old, StringComparison.Ordinal)));
     }
 
-    private Task<string> Arm() => vm.Run($"{Script} arm {vm.New}");
+    protected Task<string> Arm() => vm.Run($"{Script} arm {vm.New}");
 
-    // Resets the machine in place of a step's second sync, when Linux would find its changes and GRUB would not. False when the command
-    // has fewer steps.
-    private async Task<bool> IsCutShort(int step, string command) =>
-        !(await vm.Run($"echo {2 * step} >/run/cut; {command} && echo survived")).Contains("survived", StringComparison.Ordinal);
-
-    private async Task AssertHasFallenBack(string reason)
+    protected async Task AssertHasFallenBack(string reason)
     {
         await vm.Run(WaitForVerdict);
         Assert.Equal(vm.Old, await vm.ReadKernel());

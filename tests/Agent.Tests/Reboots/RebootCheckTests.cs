@@ -89,11 +89,11 @@ public sealed class RebootCheckTests
     }
 
     [Theory]
-    [InlineData("cores: 1\n\n[pve:pending]\ncores: 2\n", true)]
-    [InlineData("cores: 1\n\n[PENDING]\ndelete: net0\n", true)]
-    [InlineData("cores: 1\n\n[PENDING]\n\n[before]\ncores: 2\n", false)]
-    public void Changes_that_a_restart_would_apply_are_seen(string file, bool hasChanges) =>
-        Assert.Equal(hasChanges, new GuestSnapshots(GuestType.Lxc, file).HasPendingChanges);
+    [InlineData("cores: 1\n\n[pve:pending]\ncores: 2\n", "cores")]
+    [InlineData("cores: 1\n\n[PENDING]\ndelete: net0,!net1\n", "net0 net1")]
+    [InlineData("cores: 1\n\n[PENDING]\n\n[before]\ncores: 2\n", "")]
+    public void Changes_that_a_restart_would_apply_are_seen(string file, string keys) =>
+        Assert.Equal(keys, string.Join(' ', new GuestSnapshots(GuestType.Lxc, file).PendingKeys));
 
     [Fact]
     public async Task A_restart_that_could_not_be_probed_succeeds_with_a_warning()

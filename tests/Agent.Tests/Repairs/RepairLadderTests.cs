@@ -43,6 +43,14 @@ public sealed class RepairLadderTests
     }
 
     [Fact]
+    public async Task When_no_revert_helps_only_the_packages_of_the_failed_service_are_held()
+    {
+        var report = await Repair(Early, new ModelMachine(Update, "a missing directory"));
+
+        Assert.Equal((false, Update.Length, "web-common web"), (report.IsHealthy, report.Reverted.Count, ListHeld(report)));
+    }
+
+    [Fact]
     public async Task Two_bad_packages_are_both_held_although_the_first_looked_innocent()
     {
         var report = await Repair(Early, new ModelMachine(Update, "web", "libssl"));
@@ -50,16 +58,37 @@ public sealed class RepairLadderTests
         Assert.Equal((true, "libssl web-common web"), (report.IsHealthy, ListHeld(report)));
     }
 
-    [Fact]
-    public async Task Old_code_is_not_started_on_data_that_may_have_been_migrated()
+    [Theory]
+    [InlineData("web", "web has migrated.")]
+    [InlineData("libssl", null)]
+    public async Task A_package_that_may_have_migrated_its_data_blocks_only_its_own_source(string bad, string? obstacle)
     {
-        var moved = new ModelMachine(Update, "web") { Migrated = "/var/lib/web" };
-        var unstable = new ModelMachine([.. Update[..4], Update[5] with { MayHaveMigrated = true }], "web");
+        var machine = new ModelMachine([.. Update[..5], Update[5] with { Risk = "web has migrated." }], bad);
 
-        Assert.Contains("/var/lib/web", (await Repair(Early, moved)).Obstacle);
-        Assert.Equal("restart", moved.Steps);
-        Assert.Contains("web is not from a stable release", (await Repair(Early, unstable)).Obstacle);
-        Assert.DoesNotContain("web", unstable.Steps);
+        var report = await Repair(Early, machine);
+
+        Assert.Equal((obstacle, obstacle is null), (report.Obstacle, report.IsHealthy));
+        Assert.DoesNotContain("web", machine.Steps);
+        Assert.Equal(report.IsHealthy ? bad : "", Name(report.Reverted));
+        Assert.Equal(!report.IsHealthy, report.Reinstalled?.Contains("libssl") is true);
+    }
+
+    [Fact]
+    public async Task Nothing_is_reverted_beside_a_half_installed_package_that_may_have_migrated_its_data()
+    {
+        var machine = new ModelMachine([.. Update[..5], Update[5] with { State = PackageState.Broken, Risk = "web has migrated." }], "web");
+
+        Assert.Equal(("web has migrated.", "restart"), ((await Repair(Early, machine)).Obstacle, machine.Steps));
+    }
+
+    [Fact]
+    public async Task A_package_that_the_script_refuses_does_not_block_the_others_in_its_step()
+    {
+        var machine = new ModelMachine(Update, "libssl") { Refused = "web" };
+
+        var report = await Repair(Early with { IsLate = true, MayRestart = false }, machine);
+
+        Assert.Equal((true, "libssl"), (report.IsHealthy, ListHeld(report)));
     }
 
     [Theory]
@@ -144,6 +173,9 @@ public sealed class RepairLadderTests
 
         public bool IsCuredByRestart { get; init; }
 
+        /// <summary>A package that makes the script refuse its whole step.</summary>
+        public string? Refused { get; init; }
+
         public string? Migrated { get; init; }
 
         /// <summary>The step after which the data is found migrated; null for from the start.</summary>
@@ -167,12 +199,17 @@ public sealed class RepairLadderTests
         {
             var now = update.Select(package => reverted.Contains(package.Name) ? package with { State = PackageState.Reverted } : package);
             var migrated = Steps.Contains(MigratesAfter ?? "") ? Migrated : null;
-            return Task.FromResult(new PackageSurvey([.. now], Error: null) { Migrated = migrated });
+            return Task.FromResult(new PackageSurvey([.. now.Select(package => package with { Risk = migrated ?? package.Risk })], null));
         }
 
         public Task<PackageSurvey> Revert(
             string step, IReadOnlyList<SurveyedPackage> packages, IReadOnlyList<string> services, IReadOnlyList<string> forbidden)
         {
+            if (packages.Any(package => package.Name == Refused))
+            {
+                return Task.FromResult(new PackageSurvey(null, "It was not saved."));
+            }
+
             steps.Add($"revert {string.Join(' ', packages.Select(package => package.Name))}");
             reverted.UnionWith(packages.Select(package => package.Name));
             wasRestarted = true;

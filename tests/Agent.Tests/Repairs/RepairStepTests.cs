@@ -80,6 +80,48 @@ public sealed class RepairStepTests
         Assert.Contains("/var/mail/owner", report.Detail);
     }
 
+    [Theory]
+    [InlineData(false, null, "snapshot, install 3, repair dovecot")]
+    [InlineData(true, JobCode.ProbeFailed, "snapshot, install 3")]
+    public async Task A_changed_database_only_delays_a_repair_until_it_is_healthy(bool isChanging, string? code, string steps)
+    {
+        await using var host = await StartHost();
+        const string Port = "@port\ttcp\t0050\tdovecot\t0::/system.slice/dovecot.service\t1\n@socket\ttcp\t0100007F\t0050\tdovecot";
+        host.Files.Write("units-12", UpgradeHost.Unit("dovecot") + Port + "\n");
+        host.Files.Write("units-13", UpgradeHost.Unit("dovecot", run: "new") + "@process\tdovecot\t1\t9\n" + Port + "\tbacklog\n");
+        host.Files.Write("on-repair", "cp $root/units-12 $root/units-13");
+        var job = CreateJob(host, revert: true);
+        var database = new Provider(new(101), "db") { WasChanged = true, IsBackend = true, IsChanging = isChanging };
+
+        var report = await host.Run(job with { Protection = job.Protection! with { Providers = [database] } });
+
+        Assert.Equal((code, steps, isChanging), (report.Code, ListEffects(host), report.Evidence!.Repair!.IsPostponed));
+    }
+
+    [Fact]
+    public async Task A_service_that_cannot_reload_is_neither_restarted_nor_rebooted()
+    {
+        await using var host = await StartHost();
+        host.Files.Write("units-13", UpgradeHost.Unit("dovecot").TrimEnd() + "\treload-failed\n");
+
+        var report = await host.Run(CreateJob(host, revert: false) with { RestartServices = new([]) });
+
+        Assert.Equal((JobCode.ProbeFailed, "snapshot, install"), (report.Code, ListEffects(host)));
+        Assert.Contains("dovecot is still running, but could not reload", report.Detail);
+    }
+
+    [Fact]
+    public async Task A_rollback_names_the_pending_changes_that_it_discards()
+    {
+        await using var host = await StartHost();
+        host.Storage.Container($"{UpgradeHost.Disk}\n[pve:pending]\nfeatures: keyctl=1\n");
+        host.Files.Write("on-rollback", "sed -i '/pve:pending/,/^$/d' $conf");
+
+        var report = await host.Run(CreateJob(host, revert: false));
+
+        Assert.Contains("The rollback has discarded its pending changes in Proxmox VE (features)", report.Detail);
+    }
+
     private static async Task<UpgradeHost> StartHost()
     {
         var host = await UpgradeHost.Start();

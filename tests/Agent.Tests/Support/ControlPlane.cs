@@ -282,8 +282,10 @@ public sealed class ControlPlane : IAsyncDisposable
 
         public Task ReportJob(JobReport report)
         {
+            // Read first, because a test that has seen this report may set the answer to the next one.
+            var answer = plane.OnReport;
             plane.Reports.Writer.TryWrite(report);
-            plane.OnReport(report);
+            answer(report);
             return Task.CompletedTask;
         }
     }

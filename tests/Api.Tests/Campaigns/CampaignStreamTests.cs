@@ -2,6 +2,10 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Hosting.Internal;
+using Microsoft.Extensions.Logging.Abstractions;
 using NannyOrleans.Api.Campaigns;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Grains.Campaigns;
@@ -48,14 +52,29 @@ public sealed class CampaignStreamTests
         Assert.Equal(["event: status", "event: event", "event: end"], ListTypes(lines));
     }
 
+    [Fact]
+    public async Task The_stream_ends_when_the_server_begins_to_stop()
+    {
+        var server = new ApplicationLifetime(NullLogger<ApplicationLifetime>.Instance);
+        var following = FollowOn(server, new Round(Running, 1, []) { IsNeverAnswered = true });
+        Assert.False(following.IsCompleted);
+
+        server.StopApplication();
+
+        Assert.Empty(ListTypes(await following.WaitAsync(TimeSpan.FromMinutes(1), TestContext.Current.CancellationToken)));
+    }
+
     private static string[] ListTypes(string[] lines) => [.. lines.Where(line => line.StartsWith("event: ", StringComparison.Ordinal))];
 
-    private static async Task<string[]> Follow(params Round[] rounds)
+    private static Task<string[]> Follow(params Round[] rounds) => FollowOn(new(NullLogger<ApplicationLifetime>.Instance), rounds);
+
+    private static async Task<string[]> FollowOn(ApplicationLifetime server, params Round[] rounds)
     {
         var grains = DispatchProxy.Create<IGrainFactory, PlayedGrains>();
         ((PlayedGrains)grains).Rounds = rounds.AsEnumerable().GetEnumerator();
         using var body = new MemoryStream();
-        var http = new DefaultHttpContext { Response = { Body = body } };
+        await using var services = new ServiceCollection().AddSingleton<IHostApplicationLifetime>(server).BuildServiceProvider();
+        var http = new DefaultHttpContext { Response = { Body = body }, RequestServices = services };
 
         await CampaignStream.Follow(ClusterId.Parse("c0123456789abcdef"), Id, after: 0, grains, http);
 
@@ -63,7 +82,10 @@ public sealed class CampaignStreamTests
     }
 
     /// <summary>What the orchestrator answers, and what the history has after that.</summary>
-    internal sealed record Round(CampaignState Campaign, long Version, CampaignEvent[] History);
+    internal sealed record Round(CampaignState Campaign, long Version, CampaignEvent[] History)
+    {
+        public bool IsNeverAnswered { get; init; }
+    }
 
     /// <summary>An orchestrator and a history that play some rounds.</summary>
     [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
@@ -77,7 +99,9 @@ public sealed class CampaignStreamTests
             {
                 case nameof(IClusterPatchOrchestrator.Watch):
                     Assert.True(Rounds.MoveNext(), "The stream has not ended.");
-                    return Task.FromResult(new CampaignPage(Rounds.Current.Campaign, Rounds.Current.Version));
+                    return Rounds.Current.IsNeverAnswered
+                        ? new TaskCompletionSource<CampaignPage>().Task
+                        : Task.FromResult(new CampaignPage(Rounds.Current.Campaign, Rounds.Current.Version));
                 case nameof(ICampaignsGrain.Events):
                     return Task.FromResult<IReadOnlyList<CampaignEvent>>(Rounds.Current.History[(int)args![1]!..]);
                 default:

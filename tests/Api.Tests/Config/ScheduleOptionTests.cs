@@ -23,7 +23,9 @@ public sealed class ScheduleOptionTests(SharedServer shared)
         ("check", """{"start_stopped":true}"""),
         ("reboot", """{"old_code":true,"reboot_server":true,"reason":"Weekly","timeout_seconds":777,"wait_seconds":7}"""),
         ("reboot", """{"old_code":true,"reboot_server":false}"""),
-        ("campaign", """{"remove_old_kernels":false}"""),
+        ("campaign", """{"remove_old_kernels":false,"remove_bad_kernels":false}"""),
+        ("campaign", """{"accept_newer_versions":true,"remove_bad_kernels":true}"""),
+        ("campaign", """{"debian_security":true}"""),
         ("campaign", """
             {"accept_repository_problems":true,"accept_warnings":["POOL_NO_REDUNDANCY"],"approve_reboots":true,"canary":"pve1",
              "ceph_flags":false,"drain":"shutdown","exclusions":["a"],"guest_tag":"web","guests":"tagged","ha_pinned":"stop",

@@ -135,6 +135,38 @@ public sealed class NeedsTests
         Assert.Equal(("port 80 answers 502.", "Repair…", TaskId), (first.Cause, first.Help?.Text, first.Operation));
     }
 
+    [Theory]
+    [InlineData(JobCode.ProbeFailed, true)]
+    [InlineData(JobCode.WorseAfterRun, true)]
+    [InlineData(JobCode.ReloadFailed, false)]
+    [InlineData(JobCode.RolledBack, false)]
+    [InlineData(JobCode.Reverted, false)]
+    public void The_headline_and_the_machines_state_agree_on_what_is_down(string code, bool isDown)
+    {
+        var failure = new Refusal(code, "It has failed.");
+        var machine = Failing(failure) with { UpdateStatus = "pending" };
+        var row = Assert.Single(Needs.Of(new() { Failed = [machine], Alerts = [AlertOf(failure, "home: shop")] }));
+        var headline = new AttentionView([row], 1, 1, new(Sunday, null), null).Headline;
+
+        Assert.Equal((isDown, isDown), (headline is "shop is down", MachineState.Describe(machine).Word is "Down"));
+    }
+
+    [Fact]
+    public void A_row_comes_from_the_fields_of_its_alert_even_if_the_text_is_cut_off()
+    {
+        var alert = new Alert("overdue", AlertLevel.Warning, "key", "home: updates are…", "/compliance")
+        {
+            Cluster = Home,
+            ClusterName = "home",
+            Cause = "updates are overdue",
+            MachineNames = ["shop"],
+        };
+
+        var row = AlertNeeds.Of(alert, new() { Machines = [Shop] });
+
+        Assert.Equal(("shop", "Updates are overdue."), (row.Who, row.Cause));
+    }
+
     [Fact]
     public void A_failed_rollback_is_listed_until_it_is_tried_again()
     {

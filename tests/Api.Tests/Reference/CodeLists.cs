@@ -341,6 +341,9 @@ internal static class CodeLists
                 "Its helper script has no update, or updates only packages although the application came another way.",
                 "The reason has the script's hint."),
             ["asks-question"] = new("Its helper script always asks a question.", "Run `update` in the guest."),
+            ["failed-run-leftovers"] = new(
+                "A failed run of its helper script has left files, from which another run could restore old data.",
+                "Check that the application has all its data, then move away the path that the reason names."),
             ["script-retired"] = new(
                 "Its helper script is tteck's, or is on `git.community-scripts.org`. Neither works any more.",
                 "The reason has the address to write into `/usr/bin/update`."),

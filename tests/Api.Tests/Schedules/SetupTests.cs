@@ -46,12 +46,16 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         Assert.Equal(
             [
                 """every Saturday at 23:30 {"restart_services":true}""",
-                """first Friday at 23:30 {"remove_old_kernels":true}""",
+                """first Friday at 23:30 {"accept_newer_versions":true,"remove_bad_kernels":true,"remove_old_kernels":true,"""
+                    + "\"remove_snapshots\":true}",
+                """every day at 19:30 {"debian_security":true,"limits":{"gate_seconds":3600}}""",
                 """every Sunday at 00:30 {"old_code":true,"reboot_server":true}""",
                 """every day at 21:30 {"nightly":true,"restart_services":true,"security_only":true}""",
             ],
             (await Export())["schedules"]!.AsArray().Select(spec => $"{spec!["when"]} {spec["options"]!.ToJsonString()}"));
-        Assert.Equal("""[{"scope":"default","method":"snapshot-or-backup","revert":true}]""", await Export("protections"));
+        Assert.Equal(
+            """[{"scope":"default","method":"snapshot-or-backup","revert":true,"block_bad_versions":true,"isolate":true}]""",
+            await Export("protections"));
         Assert.Empty((await ListOffers()).Except(["vm", "application"]));
         Assert.Empty(Read<SetupView>((await Admin.PostLikeCurl(Route, "{}")).Is(200)).Changes);
 
@@ -85,13 +89,14 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
 
         var setup = Read<SetupView>(await fleet.Add("presets/recommended", "{}"));
 
-        Assert.Equal(["hosts", "mine"], (await Export())["schedules"]!.AsArray().Select(spec => $"{spec!["name"]}"));
+        Assert.Equal(["hosts", "mine", "node-security"], (await Export())["schedules"]!.AsArray().Select(spec => $"{spec!["name"]}"));
         Assert.Equal(2, setup.Kept.Count(sentence => sentence.Contains("your schedule 'mine'", StringComparison.Ordinal)));
     }
 
     [Fact]
     public void The_setup_leaves_out_what_the_owner_has_declined() => Assert.Equal(
-        new Setup { Protect = true }, Setup.Recommended.ExcludeDeclined(new ScheduleBook().WithAnswer(OfferNames.All, isYes: false)));
+        new Setup { Protect = true, ApprovesDowntime = true },
+        Setup.Recommended.ExcludeDeclined(new ScheduleBook().WithAnswer(OfferNames.All, isYes: false)));
 
     [Fact]
     public async Task Accepting_new_offers_leaves_the_declined_ones_off()
@@ -110,10 +115,22 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         (await Admin.PostLikeCurl("/api/coverage", """{"update":true,"offers":{"revert":true}}""")).NamesField("update");
         Assert.Contains("Accepted: Revert bad updates.", await fleet.Ctl("coverage", "accept", "revert", "--yes"));
         Assert.Contains("\"revert\":true", await Export("protections"));
-        Assert.Equal(["vm", "application", "remove_old_kernels", "nightly"], await ListOffers());
+        Assert.Equal(
+            ["vm", "application", "block_bad_versions", "isolate", "remove_old_kernels", "remove_bad_kernels", "nightly", "node_security"],
+            await ListOffers());
 
         await fleet.Add("coverage", """{"update":true}""");
         await fleet.Add("coverage", """{"update":true}""");
+        Assert.DoesNotContain("block_bad_versions", await Export("protections"));
+        await fleet.Ctl("coverage", "accept", "block-bad-versions", "--yes");
+        Assert.Contains("\"revert\":true,\"block_bad_versions\":true", await Export("protections"));
+        Assert.DoesNotContain("isolate", await Export("protections"));
+        await fleet.Ctl("coverage", "accept", "isolate", "--yes");
+        Assert.Contains("\"isolate\":true", await Export("protections"));
+        Assert.DoesNotMatch("remove_bad_kernels|debian_security", await Export("schedules"));
+        await fleet.Ctl("coverage", "accept", "remove-bad-kernels", "node-security", "--yes");
+        Assert.Matches("remove_bad_kernels.*debian_security", await Export("schedules"));
+        Assert.DoesNotContain("accept_newer_versions", await Export("schedules"));
         Assert.Equal(["vm", "application"], await ListOffers());
         Assert.Equal("[]", await Export("guest_settings"));
         Assert.DoesNotContain("sources", await Export("schedules"));
@@ -142,7 +159,10 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
             """);
         await fleet.Add("presets/recommended", """{"reboot_guests":true}""");
         string[] newer =
-            ["ignored", "\"revert\":true", "\"revert\":false", "minimum_age_days", "nightly", "remove_old_kernels", "reboot_server"];
+        [
+            "ignored", "\"revert\":true", "\"revert\":false", "minimum_age_days", "nightly", "remove_old_kernels", "reboot_server",
+            "block_bad_versions", "isolate", "remove_bad_kernels", "accept_newer_versions", "debian_security",
+        ];
 
         var plan = await Apply(Older);
 

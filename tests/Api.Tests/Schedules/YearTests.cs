@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Tests.Postgres;
 
@@ -18,6 +20,48 @@ public sealed class YearTests(SharedPostgres postgres)
 
     [Fact]
     public async Task And_with_two_servers_on_PostgreSQL() => await Live(12, 27, 1, await postgres.NewDatabase());
+
+    [Fact]
+    public async Task Debians_fixes_reach_a_standalone_node_within_a_day_and_a_cluster_within_two()
+    {
+        await using var fleet = await SimulatedFleet.Start();
+        fleet.Capabilities = [Capability.Protection, Capability.DebianSecurity];
+        var alone = await fleet.AddCluster(1);
+        await fleet.AddCluster(3);
+        await fleet.Add("presets/recommended", """{"time_zone":"UTC"}""");
+
+        // The pause after each node would pass in real time.
+        var spec = JsonNode.Parse((await fleet.Admin.Get($"/api/schedules/{NightlyNodeRuns.Name}")).Is(200).Body)!["spec"]!;
+        spec["options"]!["limits"]!["settle_seconds"] = 0;
+        await fleet.Put($"schedules/{NightlyNodeRuns.Name}", spec);
+        var (began, dice, days) = (fleet.Now, new Random(23), IsWhole ? 20 : 5);
+        for (var day = 0d; day < days - 3; day += dice.NextDouble() * 2)
+        {
+            fleet.Publish($"lib{fleet.Published.Count}", began.AddDays(day));
+        }
+
+        while (await fleet.NextWindow(NightlyNodeRuns.Name) is var window && window < began.AddDays(days))
+        {
+            await fleet.SetClockTo(window);
+            await fleet.Run(NightlyNodeRuns.Name, window);
+        }
+
+        Assert.DoesNotContain(fleet.Done, work => work.Job is RebootHost);
+        var nodes = fleet.Done.GroupBy(work => work.Name).ToArray();
+        Assert.Equal(4, nodes.Length);
+        var waits =
+            from node in nodes
+            from fix in fleet.Published
+            let installed = node.First(work => work.Installed.ContainsKey(fix.Package)).Ended
+            group (installed - fix.At).TotalDays by node.Key.StartsWith(alone.Value, StringComparison.Ordinal) ? "standalone" : "cluster";
+        foreach (var kind in waits)
+        {
+            var most = kind.Key is "standalone" ? 1 : 2;
+            Assert.InRange(kind.Max(), 0, most + 0.1); // the run itself
+            Say($"{kind.Key}: {kind.Count()} of Debian's fixes on nodes in {days} days, after {kind.Average():0.0} days on average");
+            Figure($"node-fix-{kind.Key}-longest", kind.Max(), "days", most);
+        }
+    }
 
     [Fact]
     public async Task Guests_that_are_due_at_once_start_in_order_while_the_API_answers()

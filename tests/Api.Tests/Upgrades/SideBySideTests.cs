@@ -9,15 +9,17 @@ namespace NannyOrleans.Api.Tests.Upgrades;
 [Long]
 public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
 {
-    private const string Before = "83b182da";
+    private const string Before = "6d53e13e";
     private const string Up = "Application started";
     private const string TakenOver = "Older releases no longer start on this data";
     private const string Refused = "A newer release of NannyOrleans has taken over this data";
 
-    // What the release before would drop or misread, with the status that it gets afterwards.
+    // What an earlier release would drop or misread, with the status that it gets afterwards.
     private static readonly (string Method, string Path, string Body, int Status)[] Newer =
     [
         ("PUT", "protections/spare", """{"keep_backups":5}""", 200),
+        ("PUT", "protections/spare", """{"block_bad_versions":true}""", 200),
+        ("PUT", "protections/spare", """{"isolate":true}""", 200),
         ("PUT", "guest-settings/spare", """{"ask_registries":false}""", 200),
         ("POST", "schedules", """
             {"name":"spare","action":"patch-guests","when":"0 0 29 2 *","names":["spare"],"options":{"protection":{"keep_backups":5}}}
@@ -89,7 +91,7 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
         // The new silo is restarted, so the old one goes on with what the new one has stored.
         await work.During("bounce", async () =>
         {
-            Assert.Equal(0, await silo1.Terminate());
+            Assert.True(await silo1.Terminate() is 0, silo1.Log);
             await work.EndTurn();
             await work.Finish("early");
             silo1 = await Started(BuiltProgram.Of("Silo"), first);
@@ -144,7 +146,7 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
         {
             database = isOnPostgres ? await postgres.NewDatabase() : string.Empty;
             var fresh = SiloSettings($"fresh-{programs.Count}");
-            await Ends(1, "with a newer release of NannyOrleans", [old, "restore", after], fresh);
+            await Ends(1, "is a backup of a newer release", [old, "restore", after], fresh);
             await Ends(0, "The backup of", [restorer, "restore", backup], fresh);
             if (backup == after)
             {

@@ -124,6 +124,39 @@ public sealed class AlertTests
         Assert.Equal(open with { Text = "the load is too high" }, Assert.Single(step.Changed));
     }
 
+    [Fact]
+    public void A_failed_reload_is_announced_again_when_it_becomes_an_outage()
+    {
+        var reload = new Alert(AlertKind.PatchFailed, AlertLevel.Error, "key", "text", "/") { Code = JobCode.ReloadFailed };
+        var outage = reload with { Code = JobCode.ProbeFailed };
+
+        Assert.Equal([1, 0, 1, 0], Searches.News(reload, reload, outage, outage));
+    }
+
+    [Theory]
+    [InlineData("", 0, "Find the cause")]
+    [InlineData(" 12 packages are held.", 12, "Nothing has to be done")]
+    [InlineData(" All images are held.", 1, "Nothing has to be done")]
+    [InlineData(" The release upgrade is held.", 1, UpgradeRepairs.TryAgain)]
+    public void An_alert_that_an_earlier_release_stored_still_follows_its_holds(string sentence, int count, string advice)
+    {
+        const string Text = "home: web: Update rolled back: port 80 stopped answering.";
+        var stored = Load with { Text = Text + sentence, Cluster = Some.Cluster, Code = JobCode.RolledBack };
+
+        Assert.Equal(count, StoredAlerts.AddFields(stored).HeldCount);
+        Assert.StartsWith(advice, stored.Cure);
+        Assert.Equal(Text, UndoneAlerts.WithHolds(stored, [], Some.Noon).Text);
+    }
+
+    [Fact]
+    public void A_notification_gives_the_advice_for_one_machine_to_no_other()
+    {
+        var web = Load with { Text = "web is down.", Code = JobCode.ProbeFailed };
+        var db = web with { Text = "db is down.", Advice = "Wait." };
+
+        Assert.Equal(["db is down. Wait.", $"web is down. {web.Cure}"], Message.Of("1", [db, web]).Lines);
+    }
+
     // They are part of the keys of stored alerts and mutes.
     [Fact]
     public void The_texts_of_verdict_alerts_are_those_of_earlier_releases() => Assert.Equal(

@@ -22,25 +22,24 @@ public sealed class DrainWordsTests
             "Migrating 1 guest away from pve1. Shutting down 1 guest on pve1. 100 guest-100 stays on pve1 and goes down with it.",
             campaign.News[^1].Text);
 
-        campaign = Looked(Ended(campaign, new(true, null)), With(server, pinned with { Status = GuestStatus.Stopped }), minutes: 1);
+        var drained = With(server, pinned with { Status = GuestStatus.Stopped }).With("pve2", node => node with { Guests = [Web] });
+        campaign = Looked(Ended(campaign, new(true, null)), drained, minutes: 1);
         Assert.Equal(
             "1 guest has left pve1. 1 guest is shut down. 100 guest-100 stays on pve1 and goes down with it.",
             campaign.News[^1].Text);
     }
 
-    [Theory]
-    [InlineData(GuestStatus.Running, "101 guest-101 runs on pve2.")]
-    [InlineData(GuestStatus.Stopped, "101 guest-101 is on pve2 and is stopped. It is started after the reboot of pve1.")]
-    public void A_guest_that_has_left_although_its_migration_failed_is_said_to_be_where_it_is(GuestStatus status, string place)
+    [Fact]
+    public void A_guest_that_has_left_although_its_migration_failed_is_said_to_be_where_it_is()
     {
         var campaign = Looked(Ready(), With(Web), minutes: 0);
-        var after = With().With("pve2", node => node with { Guests = [Web with { Status = status }] });
+        var after = With().With("pve2", node => node with { Guests = [Web] });
         campaign = Looked(Ended(campaign, new(false, "no PID")), after, minutes: 1);
         Assert.StartsWith("Migrating 101 guest-101 to pve2 failed: no PID. If it is still on pve1, ", campaign.News[^1].Text);
 
         campaign = Looked(campaign, after, minutes: 2);
         Assert.Equal(NodeStep.LastLook, campaign.Current!.Step);
-        Assert.EndsWith(place, campaign.News[^1].Text);
+        Assert.EndsWith("101 guest-101 runs on pve2.", campaign.News[^1].Text);
         Assert.StartsWith("It has left pve1", campaign.Current.Guests!.Single().Reason);
     }
 

@@ -29,6 +29,11 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
     private static readonly Model ByHand =
         Away with { Releases = [8, 9, 8], Order = Plain with { ByHand = true, Nodes = [Model.Name(0)] } };
 
+    private static readonly CampaignOrder Revert = Plain with { RemoveKernel = BadKernels.Bad };
+
+    private static readonly Model Recall =
+        Outside with { Unstartable = 6, Answers = false, Order = Plain with { Nodes = [Model.Name(0)] } };
+
     public static TheoryData<string> Names => [.. Clusters.Keys];
 
     public static TheoryData<string> LargeNames => [.. LargeClusters.Keys];
@@ -64,6 +69,10 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["a guest does not return to a broken node"] = Outside with { Faults = 1, NewAgents = 7, Answers = false },
         ["new agents, and a failed node is left out"] =
             new(2) { Device = 1, NewAgents = 3, Order = Plain with { OnFailure = FailurePolicy.SkipNode } },
+        ["a guest does not start on its target, with new agents"] = Recall with { NewAgents = 7, Answers = true },
+        ["a kernel is reverted on three nodes, and something goes wrong"] = new(3) { Faults = 1, RunningBadKernel = 5, Order = Revert },
+        ["a new agent reverts its kernel, and something goes wrong"] =
+            new(1) { Faults = 2, NewAgents = 1, Guest = true, RunningBadKernel = 1, Order = Revert },
         ["four nodes"] = new(4) { Faults = 1 },
         ["a guest that HA ignores may go to one node, which refuses it"] = Outside with { Ha = true, Barred = 2, Refused = 4 },
         ["HA takes a guest away and brings it home in its own time"] = Away,
@@ -76,6 +85,9 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["two nodes and a quorum device"] = new(2) { Faults = 1, Device = 1 },
         ["a host alone with a new agent"] = new(1) { NewAgents = 1, Guest = true },
         ["a lock refuses a migration"] = Outside with { Locks = 1, Answers = false, Order = Plain with { Nodes = [Model.Name(0)] } },
+        ["a guest does not start on its target"] = Recall,
+        ["a kernel is reverted on a node that runs it, and on one that doesn't"] =
+            new(2) { Faults = 0, Device = 1, Guest = true, RunningBadKernel = 1, Order = Revert },
         ["three nodes"] = new(3) { Faults = 1 },
         ["two nodes of which one is enough"] = new(2) { Faults = 0, TwoNode = true, Guest = true, Answers = true },
         ["OSDs come back late"] = new(2) { Faults = 0, Device = 1, Osds = CephUpdate.Reboot },

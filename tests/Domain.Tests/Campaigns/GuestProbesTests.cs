@@ -33,6 +33,14 @@ public sealed class GuestProbesTests
     }
 
     [Fact]
+    public void The_log_has_the_warnings_of_the_checks_after_the_reboot()
+    {
+        var checking = Coming() with { Probing = Coming().Probing! with { Stage = ProbingStage.After } };
+        var campaign = Taken(checking, Well with { Warning = "the reboot has applied its pending changes" }, 0);
+        Assert.Contains(campaign.News, told => told.Text is "101 guest-101: the reboot has applied its pending changes.");
+    }
+
+    [Fact]
     public void Old_probes_are_taken_again() =>
         Assert.Equal(ProbingStage.Before, Looked(Taken(Looked(Ready(), 0), Well, 0), 20).Probing!.Stage);
 

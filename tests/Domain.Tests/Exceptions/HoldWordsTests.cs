@@ -46,6 +46,10 @@ public sealed class HoldWordsTests
         "Held since 23 Nov after a bad update, ", HoldWords.Of(OfAll with { Reason = "Update 1 has made the machine unhealthy" }));
 
     [Fact]
+    public void A_revert_is_not_called_a_rollback() =>
+        Assert.StartsWith("Held since 23 Nov after a bad update, ", HoldWords.Of(OfAll with { IsOfRevert = true }));
+
+    [Fact]
     public void The_roster_has_the_words_for_the_server_s_holds_and_none_for_a_person_s()
     {
         var roster = Roster.Of(View(Lab()), _ => [], new([]), [OfAll, OfAll with { IsOfRollback = false }], _ => (7, 45), Noon);

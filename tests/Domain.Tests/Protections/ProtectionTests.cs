@@ -90,6 +90,40 @@ public sealed class ProtectionTests
     }
 
     [Fact]
+    public void A_job_may_pass_a_hold_only_if_nothing_else_excludes_the_package()
+    {
+        var entry = Some.Entry(2, PatchMode.Apply);
+        var hold = RollbackHolds.Of(Some.Operation(), [End(entry, "apply", web: "2")], [], Some.Noon)!;
+        var skipping = entry with { Job = (PatchJob)entry.Job with { Exclusions = ["web"] } };
+
+        Assert.Equal(["web=2", "tls=2"], Merge(entry).HeldVersions);
+        Assert.Equal(["web=2", "tls=2", "web=3"], Merge(entry, HoldWeb("3")).HeldVersions);
+        Assert.All(
+            [Merge(skipping), Merge(entry, HoldWeb("")), Merge(entry, HoldWeb("") with { Versions = null })],
+            job => Assert.Equal(["tls=2"], job.HeldVersions));
+
+        PatchJob Merge(OutboxEntry asked, params PackageExceptionApplied[] others) =>
+            (PatchJob)PatchEntries.Merge(asked, [hold], others).Value!.Job;
+
+        static PackageExceptionApplied HoldWeb(string version) =>
+            new("other", ["web"], null) { Versions = new Dictionary<string, string> { ["web"] = version } };
+    }
+
+    [Fact]
+    public void A_plan_with_the_next_version_is_ready_and_its_installation_ends_the_hold()
+    {
+        var hold = RollbackHolds.Of(Some.Operation(), [End(Some.Entry(1, PatchMode.Apply), "apply", web: "2")], [], Some.Noon)!;
+
+        var plan = End(PatchEntries.Merge(Some.Entry(2).From(OperationOrigin.Person), [hold]).Value!, "dry-run", web: "3");
+        Assert.Equal(["tls"], plan.Exclusions);
+        Assert.False(HeldVersions.WaitsForRelease(plan));
+        Assert.True(HeldVersions.NeedsRoutineCheck(plan));
+
+        var installed = End(PatchEntries.Merge(Some.Entry(3, PatchMode.Apply), [hold]).Value!, "apply", web: "3");
+        Assert.Equal(["tls"], Assert.Single(RollbackHolds.ReleaseInstalled([hold], installed, (_, _) => true)).PackageNames);
+    }
+
+    [Fact]
     public void Releasing_one_package_of_a_rollback_leaves_the_others_held_until_their_next_version()
     {
         var hold = RollbackHolds.Of(Some.Operation(), [End(Some.Entry(1, PatchMode.Apply), "apply", web: "2")], [], Some.Noon)!;

@@ -16,6 +16,7 @@ public sealed class RevertTests
     private const string Nginx = "unit nginx.service";
     private static readonly ProbeResult[] Down = [new(Nginx, "failed: exit-code")];
     private static readonly RepairReport Cured = new([], [new("libssl", "2", "1", IsHeld: true)]) { IsHealthy = true };
+    private static readonly RepairReport InVain = new([], [new("nginx", "2", "1", IsHeld: true), new("libssl", "2", "1", IsHeld: false)]);
 
     private MachineUpdates ledger = new(null, null);
     private DateTimeOffset now = Noon;
@@ -52,6 +53,36 @@ public sealed class RevertTests
         Assert.True(ledger.Watch is { IsWorse: true, IsRepairDue: false });
     }
 
+    [Theory]
+    [InlineData(false, "curl nginx")]
+    [InlineData(true, "curl libssl nginx")]
+    public void A_fix_that_was_reverted_in_vain_is_not_held_unless_a_rollback_has_helped(bool isRolledBack, string held)
+    {
+        var update = Update(new() { Failed = Down, Repair = InVain, RolledBack = isRolledBack });
+
+        Assert.Equal(held.Split(' '), RollbackHolds.Of(update, [update], [], now)!.PackageNames.Order());
+    }
+
+    [Fact]
+    public void A_fix_that_was_reverted_in_vain_and_installed_again_is_not_held()
+    {
+        var update = Update(new() { Failed = Down, Repair = RepairReport.Nothing with { Reinstalled = ["curl", "libssl"] } });
+
+        Assert.Equal(["nginx"], RollbackHolds.Of(update, [update], [], now)!.PackageNames);
+    }
+
+    [Fact]
+    public void A_fix_that_a_late_repair_has_reverted_in_vain_leaves_the_hold_on_its_update()
+    {
+        var update = Update(new() { Failed = [], Watched = [Nginx] });
+        Check(update, Down);
+        var hold = RollbackHolds.Of(update, [update], [], now)!;
+
+        var rest = RollbackHolds.ReleaseCleared([hold], Repair(update, InVain));
+
+        Assert.Equal(["curl", "nginx"], rest.Single().PackageNames.Order());
+    }
+
     [Fact]
     public void A_late_failure_is_repaired_until_a_health_check_confirms_it_and_at_most_three_times()
     {
@@ -61,7 +92,7 @@ public sealed class RevertTests
         foreach (var isRepeat in (bool[])[false, true, true])
         {
             Assert.True(ledger.Watch!.NeedsRepair(now));
-            var option = RevertOption.ChooseForRepair(RevertOption.List([update], ledger, now), ledger.Watch)!;
+            var option = ListSuspects(update).Single();
             Assert.Equal(new(update.Id) { IsAutomatic = true, IsRepeat = isRepeat }, option.OrderRepair(ledger.Watch));
             Repair(update, RepairReport.Nothing with { Restarted = ["nginx"], IsHealthy = true });
             Check(update, [new(Nginx, FollowUpComparison.JustStarted)]);
@@ -84,6 +115,7 @@ public sealed class RevertTests
         Assert.Equal((null, UpdateOutcome.RolledBack), (ledger.Watch, UpdateLedger.OutcomeOf(update, ledger)));
         Assert.Equal((JobCode.Reverted, "packages"), (ledger.InstallFailure!.Code, FailedTask.Of(revert, now)!.Source));
         Assert.Equal(["libssl"], RollbackHolds.OfRevert(revert, now)!.PackageNames);
+        Assert.True(RollbackHolds.OfRevert(revert, now)!.IsOfRevert);
         Assert.Equal(["nginx", "curl"], RevertOption.List([update], ledger, now).Single().Packages.Select(package => package.Name));
     }
 
@@ -111,8 +143,7 @@ public sealed class RevertTests
         End(reboot, new() { StillFailing = Down }, JobCode.WorseAfterRestart);
 
         Assert.Equal(isDue, ledger.Watch!.NeedsRepair(now));
-        var option = RevertOption.ChooseForRepair(RevertOption.List([update], ledger, now), ledger.Watch);
-        Assert.True(option!.OrderRepair(ledger.Watch).IsUncertain);
+        Assert.True(ListSuspects(update).Single().OrderRepair(ledger.Watch).IsUncertain);
         Assert.Empty(RevertOption.List([update], ledger, now.AddDays(3)));
     }
 
@@ -124,6 +155,105 @@ public sealed class RevertTests
         Assert.Contains("vim", RevertOption.Choose(options, update: null, ["nginx", "vim"]).Refusal!.Message);
         Assert.False(RevertOption.Choose(options, update: null, ["nginx"]).IsRefused);
     }
+
+    [Theory] // These are the words of released agents.
+    [InlineData(null, NoRollbackReason.None)]
+    [InlineData("nothing was installed that a rollback could undo", NoRollbackReason.NothingInstalled)]
+    [InlineData("nothing was installed that a rollback could undo; a rollback would discard the data", NoRollbackReason.NothingInstalled)]
+    [InlineData("nothing shows that the update is the cause", NoRollbackReason.Unexplained)]
+    [InlineData("nothing shows that a rollback would let web start", NoRollbackReason.Other)]
+    public void The_reason_against_a_rollback_is_recognized(string? text, NoRollbackReason reason) =>
+        Assert.Equal(reason, new Evidence { NoRollback = text }.GetNoRollbackReason());
+
+    [Theory]
+    [InlineData(true, 3)]
+    [InlineData(false, 35)]
+    public void A_boot_only_clears_an_update_once_its_second_health_check_has_passed(bool staysHealthy, int days)
+    {
+        var update = Update(new() { Failed = [] });
+        update = update with { Findings = update.Findings! with { Saved = new(3, []) { BootDays = 35 } } };
+
+        var reboot = End(Entry(++number).Operation with { Work = WorkKind.Restart }, new() { StillFailing = [], Watched = [Nginx] });
+        Check(reboot, staysHealthy ? [] : Down);
+        Check(reboot, []);
+
+        Assert.Equal(TimeSpan.FromDays(days), RevertOption.List([update], ledger, now).Single().Until - update.ReportedAt);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Older_updates_are_not_examined_if_the_failure_has_another_cause(bool isInDoubt)
+    {
+        var update = Update(new() { Failed = [], Watched = [Nginx] });
+        Check(update, Down);
+
+        var repair = Follow(update) with { Work = WorkKind.Revert, HasOlderSuspect = true };
+        End(repair, new() { Repair = RepairReport.Nothing, InDoubt = isInDoubt }, JobCode.RevertFailed);
+
+        Assert.Equal(!isInDoubt, ledger.Watch!.NeedsRepair(now));
+        Assert.Empty(ListSuspects(update));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_search_stops_at_an_update_that_could_not_be_installed_again(bool isLeftReverted)
+    {
+        var update = Update(new() { Failed = [] });
+        End(Follow(update) with { Work = WorkKind.Restart }, new() { StillFailing = Down }, JobCode.WorseAfterRestart);
+
+        var repair = Follow(update) with { Work = WorkKind.Revert, HasOlderSuspect = true };
+        End(repair, new() { Repair = isLeftReverted ? InVain : RepairReport.Nothing }, JobCode.RevertFailed);
+
+        Assert.Equal(!isLeftReverted, ledger.Watch!.NeedsRepair(now));
+    }
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)] // it was migrated live
+    public void An_update_from_last_week_is_only_suspected_if_the_guest_has_booted_with_its_node(bool hasBooted, int suspects)
+    {
+        var update = Update(new() { Failed = [] });
+        update = update with { Findings = update.Findings! with { Saved = new(3, []) { BootDays = 35 } } };
+        now += TimeSpan.FromDays(6);
+
+        End(Follow(update) with { Work = WorkKind.Probe }, new() { Before = [new(Nginx)], StillFailing = Down, HasBooted = hasBooted });
+
+        Assert.Equal(suspects, ListSuspects(update).Length);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_restart_after_a_run_is_only_made_up_for_if_it_had_to_wait_for_a_provider(bool isPostponed)
+    {
+        var task = Follow(Entry(++number).Operation) with { Work = WorkKind.Probe, IsScheduledCheck = true };
+        var repair = isPostponed ? RepairReport.Nothing with { IsPostponed = true } : null;
+
+        var check = End(task, new() { StillFailing = Down, Repair = repair }, JobCode.WorseAfterRun);
+
+        Assert.Equal((true, isPostponed), (ledger.Watch!.NeedsRepair(now), LateRepairs.MayOnlyRestart(ledger.Watch, check)));
+    }
+
+    [Fact]
+    public void An_application_that_fails_late_is_restarted_only_once()
+    {
+        var task = Entry(++number, PatchMode.Apply).Operation with { Source = "application" };
+        var update = End(task, new() { Failed = [], Watched = [Nginx] }, output: Findings("apply", "[]"));
+        Check(update, Down);
+        Assert.True(LateRepairs.MayOnlyRestart(ledger.Watch!, update));
+        Assert.False(LateRepairs.MayOnlyRestart(ledger.Watch!, update with { Status = OperationStatus.Failed }));
+
+        var restart = Follow(update) with { Work = WorkKind.Revert, Source = update.Source };
+        End(restart, new() { Repair = new(["nginx"], []) { IsHealthy = true } });
+        Check(update, Down);
+
+        Assert.False(LateRepairs.MayOnlyRestart(ledger.Watch!, update));
+    }
+
+    private RevertOption[] ListSuspects(OperationRecord update) =>
+        LateRepairs.ListSuspects(RevertOption.List([update], ledger, now), ledger);
 
     private OperationRecord Update(Evidence evidence)
     {

@@ -54,6 +54,7 @@ public sealed partial class NextReleaseTests
         foreach (var step in (string[])["snapshot-locked", Installing, "shutdown", "start"])
         {
             var old = await shared.Start(Hook);
+            await lab.LetFilesAge();
 
             var ended = await KilledAt(victim, old, old.Vmid, step, () => old.Upgrade());
 
@@ -69,7 +70,7 @@ public sealed partial class NextReleaseTests
         string victim, OldContainer old, int held, string step, Func<Task<string>> start)
     {
         var pause = lab.State($"pause-{held}-{step}");
-        await (step is Installing ? old.Run("mkdir /hold") : File.WriteAllTextAsync(pause, ""));
+        await (step is Installing ? old.Run("mkdir /var/tmp/hold") : File.WriteAllTextAsync(pause, ""));
         var id = start();
         await id;
         await (step is Installing
@@ -77,7 +78,7 @@ public sealed partial class NextReleaseTests
             : lab.Server.Until(() => Task.FromResult(File.Exists($"{pause}.reached")), isThere => isThere, step));
         if (step is Installing && held != old.Vmid)
         {
-            await old.Run("rmdir /hold");
+            await old.Run("rmdir /var/tmp/hold");
         }
 
         await lab.KillAgent(isPowerCut: victim is "power");
@@ -86,7 +87,7 @@ public sealed partial class NextReleaseTests
         lab.Lab.StartAgent("pve1");
         if (step is Installing && victim is "agent")
         {
-            await lab.Lab.Inside(held, "rmdir", "/hold");
+            await lab.Lab.Inside(held, "rmdir", "/var/tmp/hold");
         }
 
         return await old.End(id);

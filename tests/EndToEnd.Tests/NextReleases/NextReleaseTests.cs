@@ -6,12 +6,12 @@ namespace NannyOrleans.EndToEnd.Tests.NextReleases;
 /// <summary>Plan, rehearsal and upgrade of small containers of Debian 12, whose Debian 13 is made up.</summary>
 public sealed partial class NextReleaseTests(Debian12Lab shared) : IClassFixture<Debian12Lab>
 {
-    // The new lab-web tries the network while it is installed, so a copy on the bridge would be heard. It waits while there is a /hold.
+    // The new lab-web tries the network while it is installed, so a copy on the bridge would be heard. A test can make it wait.
     private const string Hook = """
         cat >/etc/lab-web.hook <<'END'
         perl -MIO::Socket::INET -e 'IO::Socket::INET->new(PeerAddr => "10.99.255.254:80", Timeout => 0.2)'
-        mkdir -p /reached
-        while [ -e /hold ]; do sleep 0.1; done
+        mkdir -p /var/tmp/reached
+        while [ -e /var/tmp/hold ]; do sleep 0.1; done
         END
         """;
 
@@ -49,7 +49,7 @@ public sealed partial class NextReleaseTests(Debian12Lab shared) : IClassFixture
     [Long]
     public async Task A_running_copy_is_not_among_the_machines_and_its_original_answers_meanwhile()
     {
-        var old = await shared.Start($"{Hook}\ntouch /hold");
+        var old = await shared.Start($"{Hook}\ntouch /var/tmp/hold");
         var rehearsal = old.Rehearse();
         await rehearsal;
         await Reached(OldContainer.Copy);
@@ -60,7 +60,7 @@ public sealed partial class NextReleaseTests(Debian12Lab shared) : IClassFixture
         Assert.Single(Members(machines, "name"), IsOriginalOrCopy);
         Assert.Equal("12 bookworm", await old.Release());
 
-        await lab.Lab.Inside(OldContainer.Copy, "rm", "/hold");
+        await lab.Lab.Inside(OldContainer.Copy, "rm", "/var/tmp/hold");
         await old.Ends(rehearsal, null);
         Assert.Single(Members(await lab.Server.Get("/api/agents"), "name"), IsOriginalOrCopy);
         await old.WasHeardAndNoCopy();
@@ -111,7 +111,8 @@ public sealed partial class NextReleaseTests(Debian12Lab shared) : IClassFixture
     private async Task Reached(int vmid)
     {
         var look = CliWrap.Cli.Wrap($"{lab.Lab.RootOf("pve1")}/usr/sbin/pct")
-            .WithArguments(["exec", $"{vmid}", "--", "test", "-e", "/reached"]).WithValidation(CliWrap.CommandResultValidation.None);
+            .WithArguments(["exec", $"{vmid}", "--", "test", "-e", "/var/tmp/reached"])
+            .WithValidation(CliWrap.CommandResultValidation.None);
         await lab.Server.Until(async () => await look.ExecuteAsync(), end => end.IsSuccess, $"the installation in {vmid}");
     }
 }

@@ -41,7 +41,7 @@ public sealed class CancelledUpdateTests(ProtectionLab lab)
         var vmid = await lab.Guest(breaks: ":");
 
         // apt runs the machine's own hooks before it asks whether it may begin.
-        const string Hook = """DPkg::Pre-Invoke { "mkdir -p /reached; while [ -e /hold ]; do sleep 0.1; done"; };""";
+        const string Hook = """DPkg::Pre-Invoke { "mkdir -p /var/tmp/reached; while [ -e /var/tmp/hold ]; do sleep 0.1; done"; };""";
         await lab.Lab.Inside(vmid, "sh", "-c", $"echo '{Hook}' >/etc/apt/apt.conf.d/hold");
         var id = await StartAndHold(vmid);
         Assert.Equal([$"nanny-{id}"], lab.Snapshots(vmid));
@@ -60,16 +60,17 @@ public sealed class CancelledUpdateTests(ProtectionLab lab)
             () => lab.Server.Client.GetStringAsync($"/api/patches/{id}/output"),
             output => output.Contains("told to stop", StringComparison.Ordinal),
             "the script to know");
-        await lab.Lab.Inside(vmid, "rm", "/hold");
+        await lab.Lab.Inside(vmid, "rm", "/var/tmp/hold");
         return id;
     }
 
     // With keep_days 0 a good update's snapshot would go at once.
     private async Task<string> StartAndHold(int vmid)
     {
-        await lab.Lab.Inside(vmid, "touch", "/hold");
+        await lab.Lab.Inside(vmid, "touch", "/var/tmp/hold");
         var id = await lab.Start(vmid, """{"keep_days":0}""");
-        await lab.Server.Until(() => lab.Lab.Inside(vmid, "ls", "/"), files => files.Contains("reached", StringComparison.Ordinal), "apt");
+        await lab.Server.Until(
+            () => lab.Lab.Inside(vmid, "ls", "/var/tmp"), files => files.Contains("reached", StringComparison.Ordinal), "apt");
         return id;
     }
 }

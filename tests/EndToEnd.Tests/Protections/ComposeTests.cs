@@ -33,7 +33,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     // As an update of runc did: the engine is restarted, and can start no container.
     private const string BreakRunc = """
         printf '#!/bin/sh\necho "open sysctl: permission denied" >&2; exit 1\n' >/tmp/runc
-        chmod 755 /tmp/runc; mv /tmp/runc /usr/sbin/runc
+        chmod 755 /tmp/runc; touch -r /usr/sbin/runc /tmp/runc; mv /tmp/runc /usr/sbin/runc # with its build time, as dpkg installs it
         engine=$(cat /run/docker.pid); kill $engine; while [ -e /run/docker.pid ]; do sleep 0.1; done
         setsid dockerd </dev/null >>/var/log/dockerd.log 2>&1 &
         until docker info >/dev/null 2>&1; do sleep 0.2; done

@@ -14,7 +14,7 @@ public sealed class DownloadTests(ProtectionLab lab)
         Assert.Equal(("1", 0), (await Version(), lab.Tasks("vzsnapshot", vmid)));
 
         // The repository still lists the package, and can't give it any more.
-        await lab.Lab.Inside(vmid, "rm", "/var/cache/extra/extra-2.deb");
+        await lab.Lab.Inside(vmid, "rm", "/var/tmp/extra/extra-2.deb");
         await lab.Ends(lab.Start(vmid), null);
         Assert.Equal(("2", 1), (await Version(), lab.Tasks("vzsnapshot", vmid)));
 

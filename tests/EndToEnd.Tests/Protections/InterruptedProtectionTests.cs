@@ -3,15 +3,18 @@ namespace NannyOrleans.EndToEnd.Tests.Protections;
 [Collection(nameof(ProtectionLab))]
 public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
 {
+    // The usual test goes straight to its rollbacks. In the long one, the other rows try reverts first.
+    private const string NoRevert = """{"revert":false}""";
+
     // One guest is held at each step. The snapshot is last: a host makes one at a time.
     private static readonly Row[] Table =
     [
         new("backup-locked", """{"method":"backup","storage":"nas"}""", Failure: null, Snapshots: 0),
-        new("update", """{"revert":false}""", "rolled-back", Snapshots: 1), // a revert would run the held script again
+        new("update", NoRevert, "rolled-back", Snapshots: 1), // a revert would run the held script again
         new("exec", "{}", "rolled-back", Snapshots: 1),
         new("rollback", "{}", "rolled-back", Snapshots: 1),
-        new("rollback-locked", "{}", "rolled-back", Snapshots: 1),
-        new("rollback-removed", "{}", "rolled-back", Snapshots: 1),
+        new("rollback-locked", NoRevert, "rolled-back", Snapshots: 1),
+        new("rollback-removed", NoRevert, "rolled-back", Snapshots: 1),
         new("rollback-done", "{}", "rolled-back", Snapshots: 1),
         new("start", "{}", "rolled-back", Snapshots: 1),
         new("delsnapshot-locked", """{"keep_days":0}""", Failure: null, Snapshots: 0),
@@ -39,7 +42,7 @@ public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
         await Kill(victim, async () =>
         {
             Array.ForEach(Directory.GetFiles(lab.State(""), "pause-*"), File.Delete);
-            await (victim is "power" ? Task.CompletedTask : lab.Lab.Inside(installing, "rmdir", "/hold"));
+            await (victim is "power" ? Task.CompletedTask : lab.Lab.Inside(installing, "rmdir", "/var/tmp/hold"));
         });
         foreach (var (row, vmid, id) in all)
         {
@@ -60,14 +63,14 @@ public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
     {
         var (pause, isInside) = (lab.State($"pause-{vmid}-{row.Step}"), row.Step is "update" or "exec");
 
-        // A file that is written just before the snapshot counts as data and would forbid the rollback, so /hold is a directory.
-        await (isInside ? lab.Lab.Inside(vmid, "mkdir", "/hold") : File.WriteAllTextAsync(pause, ""));
+        await (isInside ? lab.Lab.Inside(vmid, "mkdir", "/var/tmp/hold") : File.WriteAllTextAsync(pause, ""));
         var id = lab.Start(vmid, row.Protection);
-        await lab.Server.Until(async () => !isInside || (await lab.Lab.Inside(vmid, "ls", "/")).Contains("reached"), yes => yes, "dpkg");
+        await lab.Server.Until(
+            async () => !isInside || (await lab.Lab.Inside(vmid, "ls", "/var/tmp")).Contains("reached"), yes => yes, "dpkg");
         if (row.Step is "exec")
         {
             await File.WriteAllTextAsync(pause, "");
-            await lab.Lab.Inside(vmid, "rmdir", "/hold");
+            await lab.Lab.Inside(vmid, "rmdir", "/var/tmp/hold");
         }
 
         await lab.Server.Until(() => Task.FromResult(row.Step is "update" || File.Exists($"{pause}.reached")), yes => yes, row.Step);

@@ -70,30 +70,31 @@ public sealed class ProtectionLab : IAsyncLifetime
     // The service starts with the container, unless its package is broken. These scripts write only where files don't count as data,
     // because the search before a rollback also covers the last seconds before the snapshot.
     private const string Service = """
-        ln -sf etc/lab-init /lab-init; cat >/lab-init <<'END'
+        cat >/var/tmp/lab-init <<'END'
         [ -e /usr/share/lab-web/broken ] || perl -MIO::Socket::INET -e '$SIG{PIPE} = "IGNORE";
             $s = IO::Socket::INET->new(Listen => 9, LocalPort => 8080, ReuseAddr => 1); open P, ">/run/web.pid"; print P $$; close P;
             while ($c = $s->accept) { 1 while <$c> =~ /\S/; print $c "HTTP/1.0 200 OK\r\n\r\n", `cat /etc/lab-web.conf`; close $c }' &
         exec sleep infinity
         END
-        setsid sh /lab-init </dev/null >/dev/null 2>&1 &
+        setsid sh /var/tmp/lab-init </dev/null >/dev/null 2>&1 &
         until [ -s /run/web.pid ]; do sleep 0.05; done
         """;
 
-    // Publishes version $1 of lab-web, whose postinst ends with $2. Its mark is a directory, because a file would count as data.
+    // Publishes version $1 of lab-web, whose postinst ends with $2.
     private const string Package = """
-        mkdir -p /tmp/p/DEBIAN /tmp/p/usr/share/lab-web /var/cache/bad; cd /var/cache/bad; : >/tmp/p/usr/share/lab-web/broken
+        mkdir -p /tmp/p/DEBIAN /tmp/p/usr/share/lab-web /var/tmp/bad; cd /var/tmp/bad; : >/tmp/p/usr/share/lab-web/broken
         printf 'Package: lab-web\nVersion: %s\nArchitecture: all\nMaintainer: x\nDescription: x\n' "$1" >/tmp/p/DEBIAN/control
-        printf '#!/bin/sh\nmkdir -p /reached; while [ -e /hold ]; do sleep 0.1; done\n%s\n' "$2" >/tmp/p/DEBIAN/postinst
+        printf '#!/bin/sh\nmkdir -p /var/tmp/reached; while [ -e /var/tmp/hold ]; do sleep 0.1; done\n%s\n' "$2" >/tmp/p/DEBIAN/postinst
+        touch -d yesterday /tmp/p/usr/share/lab-web/broken # a package is built before the snapshot
         chmod -R 755 /tmp/p; dpkg-deb -Zgzip --build /tmp/p web.deb >/dev/null
         { cat /tmp/p/DEBIAN/control; printf 'Filename: ./web.deb\nSize: %s\nSHA256: %.64s\n' $(stat -c %s web.deb) "$(sha256sum web.deb)"
         } >Packages
-        echo 'deb [trusted=yes] file:/var/cache/bad ./' >/etc/apt/sources.list.d/bad.list
+        echo 'deb [trusted=yes] file:/var/tmp/bad ./' >/etc/apt/sources.list.d/bad.list
         """;
 
     // Installs version 1 of a package that harms nothing, and publishes version 2. apt has to download from a "copy:" repository.
     private const string Extra = """
-        mkdir -p /tmp/e/DEBIAN /var/cache/extra; chmod -R 755 /tmp/e; cd /var/cache/extra
+        mkdir -p /tmp/e/DEBIAN /var/tmp/extra; chmod -R 755 /tmp/e; cd /var/tmp/extra
         for version in 1 2; do
             printf 'Package: lab-extra\nVersion: %s\nArchitecture: all\nMaintainer: x\nDescription: x\n' $version >/tmp/e/DEBIAN/control
             [ -e extra-$version.deb ] || dpkg-deb -Zgzip --build /tmp/e extra-$version.deb >/dev/null
@@ -102,7 +103,7 @@ public sealed class ProtectionLab : IAsyncLifetime
         { cat /tmp/e/DEBIAN/control
           printf 'Filename: ./extra-2.deb\nSize: %s\nSHA256: %.64s\n' $(stat -c %s extra-2.deb) "$(sha256sum extra-2.deb)"
         } >Packages
-        echo 'deb [trusted=yes] copy:/var/cache/extra ./' >/etc/apt/sources.list.d/extra.list
+        echo 'deb [trusted=yes] copy:/var/tmp/extra ./' >/etc/apt/sources.list.d/extra.list
         """;
 
     private readonly DataDirectory directory = new();

@@ -22,14 +22,15 @@ public sealed partial class ReleaseUpgradeTests
             {"name":"web","filter":"name=='web-{{broken}}'||name=='web-{{next}}'","max_unavailable":1}
             """);
         await lab.Server.Until(() => lab.Server.Get($"/api/agents/{next}"), row => $"{row["status"]}" is "running", "the guests to run");
-        await lab.Lab.Inside(broken, "touch", "/hold");
+        await lab.Lab.Inside(broken, "touch", "/var/tmp/hold");
         var underWay = lab.Start(broken);
-        await lab.Server.Until(() => lab.Lab.Inside(broken, "ls", "/"), files => files.Contains("reached"), "dpkg to be at work");
+        await lab.Server.Until(
+            () => lab.Lab.Inside(broken, "ls", "/var/tmp"), files => files.Contains("reached"), "dpkg to be at work");
         var waiting = lab.Start(next);
         await waiting;
 
         await lab.Server.Restart();
-        await lab.Lab.Inside(broken, "rm", "/hold");
+        await lab.Lab.Inside(broken, "rm", "/var/tmp/hold");
 
         await lab.Ends(underWay, "rolled-back");
         await lab.Ends(waiting, null);

@@ -140,14 +140,14 @@ public sealed class RollbackTests(ProtectionLab lab)
         await lab.TurnRevertsOff(vmid);
         await lab.Lab.OnHost("pve1", "../bin/vzdump", $"{vmid}", "--storage", "nas");
         await lab.Pct("set", $"{vmid}", "--onboot", "1", "--hostname", "files", "--tags", "files");
-        await lab.Lab.Inside(vmid, "touch", "/hold");
+        await lab.Lab.Inside(vmid, "touch", "/var/tmp/hold");
         var id = lab.Start(vmid);
         await lab.Server.Operation(await id, "running");
         await lab.Pct("snapshot", $"{vmid}", "mine");
         var duringUpdate = DateTimeOffset.UtcNow.AddSeconds(1); // the times of backups have whole seconds
         await lab.Server.Until(() => Task.FromResult(DateTimeOffset.UtcNow), now => now > duringUpdate, "the next second");
         await lab.Lab.OnHost("pve1", "../bin/vzdump", $"{vmid}", "--storage", "pbs");
-        await lab.Lab.Inside(vmid, "rm", "/hold");
+        await lab.Lab.Inside(vmid, "rm", "/var/tmp/hold");
         var evidence = (await lab.Ends(id, "probe-failed"))["evidence"]!;
         Assert.Equal("ZFS rolls back to the newest snapshot only, which is mine", $"{evidence["no_rollback"]}");
 
@@ -214,6 +214,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         await Vm(201, """{"agentless_vm":true,"platform_family":"debian"}""");
         await lab.BreakVm(201);
         await lab.TurnRevertsOff(201);
+        await lab.LetFilesAge();
         await lab.Ends(lab.Start(201, """{"memory":true}"""), "rolled-back");
         Assert.Equal(LabCluster.Old, await lab.Lab.VmVersions(201));
         Assert.Contains("vmstate: ", lab.Conf(201));
@@ -253,6 +254,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         await Vm(202, $$"""{"vm_agent":"{{row["id"]}}"}""");
 
         await lab.TurnRevertsOff(202);
+        await lab.LetFilesAge();
         var pause = lab.State("pause-202-rollback-locked");
         await File.WriteAllTextAsync(pause, "");
         var id = lab.Start(202);
@@ -265,6 +267,7 @@ public sealed class RollbackTests(ProtectionLab lab)
 
         // The lab's rollback does not reach this machine, so the unit fails just the same: that clears the update.
         await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => !$"{holds}".Contains("\"shop\""), "no hold");
+        await lab.Server.Until(() => lab.Server.Get("/api/agents/202/aftercare"), care => $"{care["state"]}" is "worse", "the mark");
         Assert.Empty(PatchingTests.Texts((await lab.Ends(lab.Start(202), null))["exclusions"]));
         await lab.Server.Until(() => Task.FromResult(lab.Snapshots(202)), all => all.Length is 1, "the needless snapshot to go");
     }

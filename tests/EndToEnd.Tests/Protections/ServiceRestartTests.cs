@@ -109,7 +109,10 @@ public sealed class ServiceRestartTests : IAsyncLifetime
 
         var update = await lab.Ends(Update(vmid), "service-failed");
 
-        Assert.Contains("unknown directive \"no_such_directive\"", $"{update["failure"]!["message"]}");
+        // The line comes from nginx's log, which is kept out of the message.
+        var output = await lab.Server.Client.GetStringAsync($"/api/patches/{update["operation_id"]}/output");
+        Assert.Matches("(?s)Last log lines of nginx.service.*no_such_directive", output);
+        Assert.DoesNotContain("no_such_directive", $"{update["failure"]!["message"]}");
         await StaysWithItsSnapshot(vmid, update);
     }
 

@@ -39,6 +39,7 @@ internal sealed record TableUpdate(string Name, UpdateEnd Ends, string Script)
 internal static class UpdateTable
 {
     // shop is a small web service. Its arguments are Perl that runs before it listens, and lines for its unit.
+    // ship publishes a package with one file. Its arguments are the name, the file's path and content, and the postinst.
     public const string Functions = """
         answers() { perl -MIO::Socket::INET -e 'exit !IO::Socket::INET->new("127.0.0.1:$ARGV[0]")' "$1"; }
         await() { for try in $(seq 600); do "$@" && return; sleep 0.1; done; return 1; }
@@ -56,6 +57,7 @@ internal static class UpdateTable
             chmod -R 755 /var/tmp/p; dpkg-deb -Znone --build /var/tmp/p "/srv/new/$1.deb" >/dev/null
         }
         update() { begin; build "$1" 1 :; dpkg -i "/srv/new/$1.deb" >/dev/null; begin; build "$1" 2 "$2"; index; }
+        ship() { update "$1" :; mkdir -p "/var/tmp/p${2%/*}"; echo "$3" >"/var/tmp/p$2"; build "$1" 2 "$4"; index; }
         again() {
             begin; rm -rf /var/tmp/p; dpkg-deb -R /srv/debs/"$1"_*.deb /var/tmp/p
             sed -i 's/^Version: .*/&+again1/; s/ systemd (= [^)]*)/ systemd/' /var/tmp/p/DEBIAN/control
@@ -103,7 +105,7 @@ internal static class UpdateTable
     private const UpdateEnd Reverted = UpdateEnd.Reverted;
     private const UpdateEnd Reported = UpdateEnd.Reported;
 
-    // For the rows about the second health check, whose alert a later repair would end at any moment.
+    // For the rows about a rollback, and about the second health check, whose alert a later repair would end at any moment.
     private const string NoRevert = """{"revert":false}""";
 
     // On a busy machine the first probes may last until the service dies.
@@ -142,8 +144,15 @@ internal static class UpdateTable
         new("a package renames its unit", Good, """
             shop; newer '' 'systemctl disable --now shop; cd /etc/systemd/system; mv shop.service store.service; systemctl enable --now store'
             """),
+        new("its package stops it", Good, "shop; newer '' 'systemctl stop shop'"),
+        new("a backup job stops it meanwhile", Reported, """
+            real postgresql 5432; update unrelated 'systemd-run -q --wait systemctl stop postgresql@17-main'
+            """)
+        {
+            Cure = "if systemctl -q is-active postgresql@17-main; then exit 1; fi; systemctl start postgresql@17-main",
+        },
         new("data is converted for 40 s", Good, "shop; newer 'sleep 40'"),
-        new("data is converted for longer than the wait", Reported, "shop; newer 'sleep 1 until -e q(/converted)'")
+        new("data is converted for longer than the wait", Reported, "shop; newer '1 until -e q(/converted)'")
         {
             Protection = """{"tries":1}""",
             Cure = ": >/converted",
@@ -162,7 +171,7 @@ internal static class UpdateTable
         new("it dies after 3 s and is back at once", Reverted, "shop Restart=always; newer 'alarm 3'"),
         new("it dies after 15 s, again and again", Late, "shop Restart=on-failure; newer 'alarm 15'") { Protection = NoRevert },
         new("it dies once, after 15 s", Late, "shop; newer 'alarm 15'") { Protection = NoRevert },
-        new("its package stops it", Reverted, "shop; newer '' 'systemctl stop shop'"),
+        new("its package stops it, and it can't start", Reverted, "shop; newer 'exit 1' 'systemctl stop shop'"),
         new("its package's script fails", Reverted, "shop; newer '' 'exit 1'"),
         new("it answers with 500", Reverted, "shop; newer '$status = 500'")
         {
@@ -171,8 +180,11 @@ internal static class UpdateTable
         new("nginx loses its application", RolledBack, """
             shop; echo 'server { listen 127.0.0.1:81; location / { proxy_pass http://127.0.0.1:8080; } }' >/etc/nginx/conf.d/shop.conf
             real nginx 80; systemctl restart nginx; await answers 81
-            update site 'sed -i s/8080/8081/ /etc/nginx/conf.d/shop.conf; systemctl restart nginx'
-            """),
+            ship site /etc/nginx/conf.d/shop.conf "$(sed s/8080/8081/ /etc/nginx/conf.d/shop.conf)" 'systemctl restart nginx'
+            """)
+        {
+            Protection = NoRevert,
+        },
         new("its name server keeps its port and is silent", Reverted, """
             bind='$u = IO::Socket::INET->new(LocalAddr => q(127.0.0.2:53), Proto => q(udp)) or die'
             shop '' "$bind"'; if (!fork) { while ($u->recv($q, 512)) { substr($q, 2, 2) = pack(q(n), 0x8400); $u->send($q) } exit }'
@@ -183,14 +195,19 @@ internal static class UpdateTable
             systemctl -q add-wants multi-user.target router; systemctl start router
             shop; update routing 'echo 0 >/proc/sys/net/ipv4/ip_forward'
             """),
-        new("it hangs before it listens", Reported, "shop; newer sleep") { Protection = """{"tries":1}""" },
+        new("it hangs before it listens", Reverted, "shop; newer sleep") { Protection = """{"tries":1}""" },
+        new("it keeps running and can't reload", Reverted, """
+            shop 'ExecReload=/usr/bin/perl -c /usr/bin/shop'; newer 'use Missing' 'systemctl reload shop; :'
+            """),
         new("it fails where repairs are off", Reported, "shop; newer 'exit 1'") { Protection = """{"rollback":"never","revert":false}""" },
         new("it fails beside a first-boot unit", Reverted, """
             unit keys.service '[Unit]\nConditionPathExists=!/keys\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=touch /keys\n[Install]\nWantedBy=multi-user.target'
             systemctl -q enable --now keys; shop; newer 'exit 1'
             """),
-        new("nginx gets a broken configuration", RolledBack, "real nginx 80; update site 'echo x >/etc/nginx/conf.d/x.conf; systemctl restart nginx; :'")
+        new("nginx gets a broken configuration", RolledBack,
+            "real nginx 80; ship site /etc/nginx/conf.d/x.conf x 'systemctl restart nginx; :'")
         {
+            Protection = NoRevert,
             Works = "answers 80",
         },
         new("nginx listens on another port", Reported, """
@@ -204,17 +221,24 @@ internal static class UpdateTable
         new("PostgreSQL gets a broken configuration", Reported, """
             real postgresql 5432; update tuning 'echo x=y >/etc/postgresql/17/main/conf.d/x.conf; systemctl restart postgresql@17-main; :'
             """),
-        new("ssh gets a broken configuration", RolledBack, "await answers 22; update hardening 'echo x >/etc/ssh/sshd_config.d/x.conf; systemctl restart ssh; :'")
+        new("PostgreSQL refuses all clients", Reported, """
+            real postgresql 5432; await pg_isready -q
+            update access 'sed -i "1i host all all all reject" /etc/postgresql/17/main/pg_hba.conf; systemctl restart postgresql@17-main'
+            """),
+        new("ssh gets a broken configuration", RolledBack,
+            "await answers 22; ship hardening /etc/ssh/sshd_config.d/x.conf x 'systemctl restart ssh; :'")
         {
+            Protection = NoRevert,
             Works = "answers 22",
         },
         new("a socket is closed", RolledBack, "monitor; update monitoring 'systemctl stop monitor.socket'") { Works = "answers 6556" },
         new("a timer is stopped", Reported, "update rotation 'systemctl stop logrotate.timer'"),
         new("names no longer resolve", RolledBack, """
             echo '192.0.2.1 mirror.example' >>/etc/hosts; mkdir -p /etc/apk; echo http://mirror.example/ >/etc/apk/repositories
-            update resolver 'sed -i "s/^hosts:.*/hosts: dns/" /etc/nsswitch.conf'
+            ship resolver /etc/nsswitch.conf "$(sed 's/^hosts:.*/hosts: dns/' /etc/nsswitch.conf)" :
             """)
         {
+            Protection = NoRevert,
             Works = "getent hosts mirror.example",
         },
     ];

@@ -12,8 +12,10 @@ public sealed class UpdateWatchTests(ProtectionLab lab)
         var broken = await lab.Ends(lab.Server.StartPatch($"{vmid}", "apply", "lab-tls"), "probe-failed");
         var healthy = $"{broken["evidence"]!["snapshot"]!["name"]}";
 
+        // Reverting the packages didn't help, so they aren't held.
         var next = await lab.Ends(lab.Start(vmid), null);
-        Assert.Equal(["lab-tls"], next["packages"]!.AsArray().Select(package => $"{package!["name"]}"));
+        var versions = await lab.Lab.Versions(vmid);
+        Assert.All(LabCluster.New.Where(fix => fix.Key is not "lab-web"), fix => Assert.Equal(fix.Value, versions[fix.Key]));
         Assert.Contains(healthy, lab.Snapshots(vmid));
         Assert.Contains($"snapshot {healthy} is kept", $"{next["warnings"]}");
         Assert.Equal("probe-failed", (string?)(await lab.Server.Get($"/api/agents/{vmid}"))["update_failure"]?["code"]);

@@ -96,8 +96,10 @@ public sealed class DatabaseTroubleTests : IAsyncLifetime
             if (trouble is "read-only" or "full")
             {
                 var why = trouble is "full" ? "its disk is full" : "it is read-only";
-                await Waiting.Until(() => http.GetStringAsync("/readyz"), answer => answer.Contains($"refused a write within the last minute: {why}", StringComparison.Ordinal), "its word on readiness");
-                await api.Line($"refused a write within the last minute: {why}");
+                var warning = $"refused a write within the last minute: {why}";
+                await Waiting.Until(
+                    () => WriteAndReadReadiness(http), answer => answer.Contains(warning, StringComparison.Ordinal), warning);
+                await api.Line(warning);
             }
 
             await End(trouble, small, database);
@@ -184,6 +186,13 @@ public sealed class DatabaseTroubleTests : IAsyncLifetime
         var name = new NpgsqlConnectionStringBuilder(database).Database;
         await Server.Psql("postgres", $"ALTER DATABASE {name} SET default_transaction_read_only = {value}");
         await Server.Psql("postgres", $"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{name}'");
+    }
+
+    // The first writes can fail on connections that the server has ended, which says nothing about whether it accepts writes.
+    private static async Task<string> WriteAndReadReadiness(HttpClient http)
+    {
+        using var write = await Add(http, $"during-{Interlocked.Increment(ref used)}.sh");
+        return await http.GetStringAsync("/readyz");
     }
 
     private static Task Enrol(IClusterGrain cluster, AgentId agent) => cluster.Enrol(NodeName.Parse("pve1"), new(agent, "pve1", "lab"));

@@ -258,6 +258,18 @@ internal static partial class Stored
             [new(new string('d', 64), Noon.AddDays(-1)) { WasUpdated = true, HadOldCode = true }, new(new string('e', 64), Noon)], Noon),
     };
 
+    private static readonly PatchState PatchesUnderRepair = Patches with
+    {
+        Boots = new(Noon, Noon),
+        Aftercare = Patches.Aftercare! with
+        {
+            IsStillServing = true,
+            IsCleared = true,
+            HasBooted = true,
+            Attempts = [new(Running.Id, Running.Id, HasFailed: true)],
+        },
+    };
+
     private static readonly PatchState[] OtherSources =
     [
         new(Running.Id, Noon, 1, false, null)
@@ -329,7 +341,7 @@ internal static partial class Stored
             OtherSources = OtherSources,
             Departed = [new(Web, NodeName.Parse("pve2"), true, Noon.AddDays(-1))],
         },
-        ["guest-state"] = new GuestState { Patches = Patches, OtherSources = OtherSources },
+        ["guest-state"] = new GuestState { Patches = PatchesUnderRepair, OtherSources = OtherSources },
         ["cluster-state"] = new ClusterState
         {
             Name = "lab",
@@ -387,6 +399,7 @@ internal static partial class Stored
         ["operation-state"] = new OperationState { Operation = Running },
         ["operation-record"] = Whole with
         {
+            MayIsolate = true,
             Versions = ["mc=1"],
             ApprovedBy = "boss",
             Source = "app",
@@ -404,6 +417,7 @@ internal static partial class Stored
                 InDoubt = true,
                 Watched = ["unit nginx.service"],
                 RolledBack = true,
+                Isolation = new() { Obstacle = "it is a DNS server", Breach = "a login", IsLossless = true, Blocked = ["192.0.2.1:443"] },
             },
             Commands = [new(CommandMoment.After, Succeeded: false) { ExitCode = 1, Problem = "exit code 1" }],
             Rehearse = true,
@@ -475,6 +489,10 @@ internal static partial class Stored
                 AcceptRepositoryProblems = true,
                 RestartCeph = true,
                 RemoveOldKernels = true,
+                RemoveBadKernels = true,
+                RemoveKernel = "7.0.14-1-pve",
+                DebianSecurity = true,
+                AcceptNewerVersions = true,
                 AcceptWarnings = ["OSD_NEARFULL"],
                 SecurityOnly = true,
                 WindowEnd = Noon.AddHours(6),
@@ -506,6 +524,7 @@ internal static partial class Stored
                                 HasFailedChecks = true,
                                 NeedsPassphrase = true,
                                 WasLocked = true,
+                                IsUnapproved = true,
                             },
                         },
                     ],
@@ -524,6 +543,7 @@ internal static partial class Stored
                             DownSince = Noon,
                             StartupOrder = 1,
                             IsRefusedAtHome = true,
+                            IsRecalled = true,
                         },
                     ],
                     Note = "It failed.",
@@ -536,6 +556,8 @@ internal static partial class Stored
                     MissesDaemons = true,
                     RunsOwnReboot = true,
                     TriesKernelSeries = true,
+                    HasNewKernel = true,
+                    BadKernel = "7.0.14-1-pve",
                     HasFailedChecks = true,
                     NeedsPassphrase = true,
                     Agent = AgentId.Parse("01M83HW1FS84TGPXTCYJ45S8G9"),

@@ -1,19 +1,12 @@
 """The estate's users: clients.py CERTIFICATE TIMELINE
 
-Each client uses its service by name, again and again, and appends `TIME CLIENT ok` or `TIME CLIENT failed REASON` to the timeline.
-Each line of standard input names a file, and has the acknowledged writes read back. For each store, that file gets
-`CLIENT ACKNOWLEDGED LOST`, with `unreadable` in place of the last number if the service is down.
+Each client uses its service by name. client_loop.py describes the input and output.
 """
 
-import concurrent.futures
 import contextlib
 import ftplib
 import http.client
 import imaplib
-import itertools
-import os
-import random
-import re
 import smtplib
 import socket
 import ssl
@@ -21,13 +14,13 @@ import sys
 import threading
 import time
 
+import client_loop
 import protocols
 from protocols import TIMEOUT, require
 
 DNS_SERVER = "10.99.0.101"
 CACHE_SECONDS = 30
 tls = ssl.create_default_context(cafile=sys.argv[1])
-timeline = open(sys.argv[2], "ab", buffering=0)
 addresses = {}
 
 
@@ -127,42 +120,5 @@ READERS = {
     "ftp": lambda: use_ftp(lambda server: server.nlst("scans")),
     "mqtt": lambda: protocols.list_mqtt(resolve("home-01.lan")),
 }
-acknowledged = {name: set() for name in CLIENTS}
 
-
-def run_client(name):
-    interval = 4 if name in EXPENSIVE else 2
-    time.sleep(random.uniform(0, interval))
-    for number in itertools.count():
-        began, word = time.time(), f"w{number:05}w"
-        try:
-            CLIENTS[name](word)
-            acknowledged[name].add(word)
-            result = "ok"
-        except Exception as error:
-            result = "failed " + " ".join((str(error) or repr(error)).split())[:120]
-        timeline.write(f"{began:.1f} {name} {result}\n".encode())
-        time.sleep(max(0.1, began + interval - time.time()))
-
-
-def read_back(name):
-    words = acknowledged[name].copy()
-
-    # The last mail may still be in the queue.
-    for pause in (0, 3, 10):
-        time.sleep(pause)
-        try:
-            lost = len(words - set(re.findall(r"w\d{5}w", READERS[name]())))
-        except Exception:
-            lost = "unreadable"
-        if lost == 0:
-            break
-    return f"{name} {len(words)} {lost}\n"
-
-
-for client in CLIENTS:
-    threading.Thread(target=run_client, name=client, args=[client], daemon=True).start()
-for path in map(str.strip, sys.stdin):
-    with concurrent.futures.ThreadPoolExecutor(len(READERS)) as pool, open(f"{path}.new", "w") as report:
-        report.writelines(pool.map(read_back, READERS))
-    os.rename(f"{path}.new", path)
+client_loop.run(CLIENTS, READERS, lambda name: 4 if name in EXPENSIVE else 2, sys.argv[2])

@@ -11,7 +11,7 @@ chmod 755 /usr/sbin/policy-rc.d
 apt-get -q update
 install_packages() { DEBIAN_FRONTEND=noninteractive apt-get -q -y --no-install-recommends install "$@"; }
 install_packages bridge-utils busybox dosfstools e2fsprogs fdisk grub-efi-amd64-bin grub2-common ifupdown initramfs-tools iproute2 kmod \
-    lvm2 mtools systemd systemd-boot-efi systemd-boot-tools systemd-sysv udev zstd dbus
+    lvm2 mtools systemd systemd-boot-efi systemd-boot-tools systemd-sysv udev zstd dbus grub-efi-amd64-signed shim-signed
 
 releases=$(apt-cache pkgnames linux-image- | sed -n 's/^linux-image-\([0-9]*[.][0-9]*[.].*-cloud-amd64\)$/\1/p' | sort -V | tail -n 2)
 old=$(echo "$releases" | head -n 1) new=$(echo "$releases" | tail -n 1)

@@ -25,6 +25,10 @@ pack() { # NAME VERSION INTO DEPENDS TITLE KERNEL
         mkdir -p /tmp/pack/boot "/tmp/pack/lib/modules/$6"
         echo "kernel $6 of the lab" >"/tmp/pack/boot/vmlinuz-$6"
         echo "modules of $6" >"/tmp/pack/lib/modules/$6/modules.order"
+        for step in postinst postrm; do
+            printf '#!/bin/sh\nexec run-parts --exit-on-error --arg=%s /etc/kernel/%s.d\n' "$6" "$step" >"/tmp/pack/DEBIAN/$step"
+            chmod 755 "/tmp/pack/DEBIAN/$step"
+        done
     fi
     if [ "$1" = pve-manager ]; then
         mkdir -p /tmp/pack/etc
@@ -62,6 +66,8 @@ while IFS='|' read -r package version kind repository depends title kernel; do
         *) pack "$package" "$version" "$debian/pool" "$depends" "$title" "$kernel" ;;
     esac
 done </own/packages
+# Proxmox's repository keeps old versions. Those of the metapackages are needed to remove a new kernel again.
+find /tmp/old -regex '.*-kernel-[0-9]+[.][0-9]+_.*' -exec cp -t "$pve/pool" {} +
 # The lab's own packages have their updates from Debian here, one of them a security update.
 cp /srv/repo/lab-tls_*.deb "$security/pool/"
 for deb in /srv/repo/lab-web_*.deb /srv/repo/lab-db_*.deb /srv/repo/lab-slow_*.deb; do cp "$deb" "$debian/pool/"; done
@@ -70,7 +76,15 @@ suite "$debian" "$name" main Debian Debian "$debian"/pool/*.deb
 suite "$debian" "$name-updates" main Debian Debian
 suite "$security" "$name-security" main Debian Debian-Security "$security"/pool/*.deb
 
-mkdir -p /boot
+# A kernel's hooks run in the order of their names, so one that fails before these leaves it without an initrd.
+mkdir -p /boot /etc/kernel/postinst.d /etc/kernel/postrm.d
+install /own/update-grub.sh /usr/sbin/update-grub
+add_hook() { printf '#!/bin/sh\n%s\n' "$2" >"/etc/kernel/$1" && chmod 755 "/etc/kernel/$1"; }
+# shellcheck disable=SC2016 # the text of the hooks
+add_hook postinst.d/initramfs-tools 'echo "initrd of $1" >"/boot/initrd.img-$1"'
+# shellcheck disable=SC2016
+add_hook postrm.d/initramfs-tools 'rm -f "/boot/initrd.img-$1"'
+for step in postinst postrm; do add_hook "$step.d/zz-update-grub" update-grub; done
 dpkg --install /tmp/old/*.deb >/dev/null
 # One kernel of which only the configuration is left.
 [ ! -f /own/removed ] || cat /own/removed >>/var/lib/dpkg/status
@@ -85,6 +99,6 @@ cp /own/uname.sh /usr/bin/uname
 chmod 755 /usr/bin/uname
 rm -rf /tmp/pack /tmp/old /var/lib/apt/lists /etc/apt/sources.list /etc/apt/sources.list.d
 mkdir -p /var/lib/apt/lists/partial /etc/apt/sources.list.d /var/lib/nanny-lab
-rm -f /own/packages /own/removed /own/uname.sh /own/apt-method.pl
+rm -f /own/packages /own/removed /own/uname.sh /own/apt-method.pl /own/update-grub.sh
 # What each host has of its own, and shows to whoever looks at its files from outside.
 cp -a /etc /var /boot /own/

@@ -32,8 +32,20 @@ internal static class Laws
             throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} before the restart that ends a user's upgrade.");
         }
 
+        var isUndisturbed = world.Faults == world.Model.Faults && !world.Jobs.ContainsKey(work.Job);
+        var isDownElsewhere = world is { Model.Guest: true, GuestRuns: false, GuestAt: not 0 };
+        if (work.Kind is NodeWork.Reboot && work.Via == Model.Name(0) && isUndisturbed && isDownElsewhere)
+        {
+            throw new BrokenLaw("A node is rebooted while its guest is down on another one.");
+        }
+
+        if (work.Kind is NodeWork.RemoveKernel && isUndisturbed && world.Nodes[World.Index(work.Via)].Kernel is BadKernel.Running)
+        {
+            throw new BrokenLaw("The running kernel is to be removed.");
+        }
+
         if (work.Kind is NodeWork.MaintenanceOff or NodeWork.CephFlagsOff or NodeWork.StartGuest
-            || world.Campaign.Current!.Step is NodeStep.GuestsHome)
+            || world.Campaign.Current!.Step is NodeStep.GuestsHome || work.Target == world.Campaign.Current.Node)
         {
             return;
         }
@@ -54,7 +66,8 @@ internal static class Laws
             votes += own || !good || missed ? 0 : world.Model.Votes[node];
         }
 
-        if (work.Kind is not (NodeWork.PatchNode or NodeWork.PatchGuests) && world.Nodes.Length > 1 && votes < world.Model.Needed)
+        if (work.Kind is not (NodeWork.PatchNode or NodeWork.PatchGuests or NodeWork.RemoveKernel)
+            && world.Nodes.Length > 1 && votes < world.Model.Needed)
         {
             throw new BrokenLaw($"{work.Kind} is asked for on {work.Via} though only {votes} of {world.Model.Needed} votes would stay.");
         }
@@ -231,7 +244,8 @@ internal static class Laws
             node =>
                 node != world.GuestAt && (world.Model.Barred & (1 << node)) is 0 && move?.Barred?.Contains(Model.Name(node)) is not true);
         others = others.Where(node => !(world.Nodes[node].Release < world.Nodes[world.GuestAt].Release));
-        if (work.Kind is NodeWork.StopGuest && !world.IsHas && world.Model.Order.Drain is DrainPolicy.Migrate && others.Any())
+        if (work.Kind is NodeWork.StopGuest && !world.IsHas && world.Model.Order.Drain is DrainPolicy.Migrate && others.Any()
+            && world.Model.Unstartable is 0)
         {
             throw new BrokenLaw($"The guest is to be shut down, and {Model.Name(others.First())} could have it.");
         }
@@ -277,6 +291,12 @@ internal static class Laws
             node => node.Step is NodeStep.Done && (world.Model.Order.ByHand ? !node.Approved : node.PatchedAt is null)))
         {
             throw new BrokenLaw("A node is done and was not patched.");
+        }
+
+        if (world.Campaign.Nodes.Any(
+            node => node.Step is NodeStep.Done && world.Nodes[World.Index(node.Node)].Kernel is not BadKernel.Absent))
+        {
+            throw new BrokenLaw("A node is done, and still has the bad kernel.");
         }
 
         if (world is { Campaign.Status: CampaignStatus.Completed, Model: { Guest: true, Faults: 0, HaGuest: not HaGuest.MovesForGood } }

@@ -31,6 +31,12 @@ public sealed record Model(int Nodes)
     /// <summary>Nodes to which it does not move it, as bits, although it had said otherwise.</summary>
     public int Refused { get; init; }
 
+    /// <summary>Nodes to which the container migrates, and on which it then fails to start, as bits.</summary>
+    public int Unstartable { get; init; }
+
+    /// <summary>Nodes that run the bad kernel at the beginning of a kernel revert, as bits. The others only have it installed.</summary>
+    public int RunningBadKernel { get; init; }
+
     /// <summary>Whether each node's next boot, and that one alone, is to bring an older kernel.</summary>
     public bool PinnedOnce { get; init; }
 

@@ -29,7 +29,7 @@ internal static class NewAgents
             if (world.Nodes[node].Boot == job.Boot)
             {
                 var calledOff = new WorkEnd(false, "It was called off.") { StayedUp = true };
-                yield return ($"n{node} checks again", false, () => MayGoDown(world, job) ? world.Down(node) : End(world, job, calledOff));
+                yield return ($"n{node} checks again", false, () => MayGoDown(world, job) ? world.Reboot(job) : End(world, job, calledOff));
                 if (world.Faults > 0)
                 {
                     yield return ("a guest does not shut down", true, () => End(world, job, calledOff) with { Faults = world.Faults - 1 });

@@ -21,6 +21,11 @@ internal sealed record WorldNode
     /// <summary>Whether a person is in the middle of its upgrade.</summary>
     public bool IsHalfDone { get; init; }
 
+    public BadKernel Kernel { get; init; }
+
+    /// <summary>Whether the previous kernel is pinned for its next boot.</summary>
+    public bool IsPinnedOnce { get; init; }
+
     public NodePicture? Heard { get; init; }
 
     /// <summary>What was heard, of the cluster and the node's guest, and of the node itself.</summary>
@@ -35,6 +40,8 @@ internal sealed record WorldJob(CampaignWork Work, DateTimeOffset Expires)
 
     /// <summary>Of a reboot that the agent runs itself; null for other work.</summary>
     public RebootPlan? Plan { get; init; }
+
+    public bool PinsKernel { get; init; }
 
     /// <summary>The boot in which such a reboot has begun.</summary>
     public int? Boot { get; init; }
@@ -79,7 +86,8 @@ internal sealed partial record World(
 
     public static World Begin(Model model)
     {
-        var nodes = Enumerable.Range(0, model.Nodes).Select(node => new WorldNode { Release = model.Releases?[node] });
+        var nodes = Enumerable.Range(0, model.Nodes)
+            .Select(node => new WorldNode { Release = model.Releases?[node], Kernel = BadKernels.AtStart(model, node) });
         var world = new World(model, new(), [.. nodes], NoJobs, Noon, model.Faults).Report();
         var plan = CampaignPlan.Of(model.Order, world.Picture(), null, world.Now);
         var start = CampaignMachine.Start(new(), Id(900_000), plan, world.Now);
@@ -269,7 +277,8 @@ internal sealed partial record World(
             var reboot = work.Kind is NodeWork.Reboot ? (RebootHost)CampaignJobs.Of(Cluster, Campaign, work, Picture(), Now).Job : null;
             var plan = reboot?.Plan;
             Laws.MayLeaveToAgent(this, work, plan);
-            world = world.Jobs.ContainsKey(work.Job) ? world : world.With(new WorldJob(work, Campaign.Current!.Deadline) { Plan = plan });
+            var asked = new WorldJob(work, Campaign.Current!.Deadline) { Plan = plan, PinsKernel = reboot?.BootsKernel is not null };
+            world = world.Jobs.ContainsKey(work.Job) ? world : world.With(asked);
         }
 
         foreach (var work in CampaignMachine.ToCancel(Campaign))
@@ -298,7 +307,19 @@ internal sealed partial record World(
         else if (job.Work.Kind is NodeWork.Reboot)
         {
             // It ends when the node is back; what then reports is another boot.
-            yield return (name, false, () => Down(node).With(job with { Started = true }));
+            yield return (name, false, () => Reboot(job).With(job with { Started = true }));
+        }
+        else if (job.Work.Kind is NodeWork.RemoveKernel && Nodes[node].Kernel is BadKernel.Running)
+        {
+            yield return ($"{name} is refused",
+                false, () => With(job with { Started = true, End = new(false, "That kernel is running.") }));
+        }
+        else if (job.Work.Kind is NodeWork.MoveGuest or NodeWork.StartGuest && GuestAt == node
+            && (Model.Unstartable & (1 << Index(job.Work.Target ?? job.Work.Via))) is not 0
+            && (GuestRuns || job.Work.Kind is NodeWork.StartGuest))
+        {
+            var failed = job with { Started = true, End = new(false, "It did not start.") };
+            yield return ($"{name} does not start the guest", false, () => Effect(job.Work, node).With(failed) with { GuestRuns = false });
         }
         else if (job.Work is { Kind: NodeWork.MoveGuest, Target: { } target }
             && ((Model.Refused | Model.Barred) & (1 << Index(target))) is not 0)
@@ -322,6 +343,7 @@ internal sealed partial record World(
         NodeWork.PatchNode when Model.Osds is CephUpdate.OldCode =>
             With(node, Nodes[node] with { Patched = Nodes[node].Patched + 1 }) with { OldOsds = OldOsds | (1 << node) },
         NodeWork.RestartCeph => StopOsd(node),
+        NodeWork.RemoveKernel => With(node, Nodes[node] with { Kernel = BadKernel.Absent }),
         NodeWork.PatchNode => With(node, Nodes[node] with { Patched = Nodes[node].Patched + 1, NeedsReboot = true }),
         // Without quorum /etc/pve can't be written; then the command fails, which the failing branch shows.
         NodeWork.MaintenanceOn => this with { Maintenance = Maintenance | (1 << Index(Campaign.Current!.Node)) },
@@ -333,6 +355,12 @@ internal sealed partial record World(
         _ => this,
     };
 
+    internal World Reboot(WorldJob job)
+    {
+        var node = Index(job.Work.Via);
+        return With(node, Nodes[node] with { IsPinnedOnce = job.PinsKernel }).Down(node);
+    }
+
     internal World Down(int node) =>
         StopOsd(node).With(node, Nodes[node] with { Up = false }) with
         {
@@ -343,7 +371,14 @@ internal sealed partial record World(
 
     private World PowerOn(int node)
     {
-        var world = With(node, Nodes[node] with { Up = true, Boot = Nodes[node].Boot + 1, NeedsReboot = false });
+        var world = With(node, Nodes[node] with
+        {
+            Up = true,
+            Boot = Nodes[node].Boot + 1,
+            NeedsReboot = false,
+            Kernel = BadKernels.AfterBoot(Nodes[node]),
+            IsPinnedOnce = false,
+        });
         world = IsHas && GuestAt == node && !HaIsToStop ? world with { GuestRuns = true } : world;
         var reboots = Jobs.Values.Where(job => job is { Started: true, End: null, Plan: null, Work.Kind: NodeWork.Reboot });
         return reboots.FirstOrDefault(job => job.Work.Via == Model.Name(node)) is { } reboot
@@ -376,7 +411,7 @@ internal sealed partial record World(
             Now = at,
             Nodes = [.. Nodes.Select((node, index) => !node.Up || node.Silent ? node : node with
             {
-                Heard = WithOsd(new()
+                Heard = WithOsd(BadKernels.AddTo(new()
                 {
                     Node = Model.Name(index),
                     At = at,
@@ -400,10 +435,10 @@ internal sealed partial record World(
                     AnswersTakeDown = Model.Answers,
                     RunsOwnReboot = NewAgents.IsAt(this, index),
                     TakeDownAt = Answered ? at : null,
-                }, index),
+                }, Model, node), index),
                 HeardText = (
                     $"{common}{(index != GuestAt ? '-' : GuestRuns ? 'g' : 'h')}{HaKey}{CephKey}",
-                    $"{node.Boot}{(node.NeedsReboot ? 'r' : '-')}{UpgradeKey(node)}"),
+                    $"{node.Boot}{(node.NeedsReboot ? 'r' : '-')}{UpgradeKey(node)}{(int)node.Kernel}"),
             })],
         };
     }
@@ -466,11 +501,14 @@ internal sealed partial record World(
                     .Append(node.MissesDaemons ? 'c' : '-').Append(node.CephDaemons?.Count).Append('/').Append(node.RestartedDaemons?.Count)
                     .Append('/').Append(node.Anew)
                     .Append(node.BootId ?? "-")
-                    .Append(node.Kernel);
+                    .Append(node.Kernel)
+                    .Append(node.BadKernel);
             foreach (var move in node.Guests ?? [])
             {
                 key.Append((int)move.Way).Append(move.Target?.Value).Append(move.ThroughHa ? 't' : '-').AppendJoin('+', move.Barred ?? [])
                     .Append(move.DownSince is null ? '-' : 'd')
+                    .Append(move.IsRecalled ? 'r' : '-')
+                    .Append(move.Way is GuestWay.Ha ? null : string.Concat(Nodes.Select(one => one.Heard?.At > move.DownSince)))
                     .Append(Now - move.DownSince >= TimeSpan.FromSeconds(Model.Order.Limits.SwitchSeconds) ? 'D' : '-');
             }
 
@@ -503,7 +541,8 @@ internal sealed partial record World(
             key.Append('|').Append(node.Up ? 'u' : '-').Append(node.Silent ? 's' : '-').Append(node.HeardText.Cluster).Append(node.Heard is { } heard && current is not null && heard.At > current.Since ? '>' : '-');
             if ((past & (1 << index)) is 0)
             {
-                key.Append(node.Patched).Append(node.Boot).Append(node.NeedsReboot ? 'r' : '-').Append(node.HeardText.Own);
+                key.Append(node.Patched).Append(node.Boot).Append(node.NeedsReboot ? 'r' : '-').Append(node.HeardText.Own)
+                    .Append((int)node.Kernel).Append(node.IsPinnedOnce ? 'p' : '-');
             }
         }
 

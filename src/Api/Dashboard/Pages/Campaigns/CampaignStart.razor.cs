@@ -111,6 +111,11 @@ public partial class CampaignStart
                 return Cluster is not null && plan is { Nodes: [var first, ..] } ? $"Drain {first.Node} now" : $"Start on {what} now";
             }
 
+            if (Asked["remove_kernel"] is not "")
+            {
+                return plan is { Nodes: [var only] } ? $"Revert the kernel of {only.Node}" : $"Revert the kernel on {what}";
+            }
+
             var later = StartAt is { } start ? CampaignWords.Clock(start, Clock.GetUtcNow(), Zone) : "later";
             return $"{(Asked["mode"] is "apply" ? "Update" : "Check")} {what} {(AskedStart is null ? "now" : later)}";
         }

@@ -95,7 +95,8 @@ internal static partial class CampaignWords
         string?[] parts =
         [
             what,
-            order.SecurityOnly ? "only security updates" : null,
+            order.RemoveKernel is { } kernel ? $"revert kernel {kernel}" : null,
+            order.DebianSecurity ? "only Debian's security fixes" : order.SecurityOnly ? "only security updates" : null,
             order.Reboot is RebootPolicy.Never ? "no reboots" : $"reboot {Of(order.Reboot).Replace('-', ' ')}",
             order.ApproveReboots ? "ask before each reboot" : null,
             order.OnFailure is FailurePolicy.Stop ? "halt if a node fails" : "skip a node that fails",
@@ -223,6 +224,7 @@ internal static partial class CampaignWords
         NodeStep.CephFlagsOn => "preparing Ceph",
         NodeStep.MaintenanceOn or NodeStep.Drain => "migrating guests",
         NodeStep.Reboot => "restarting",
+        NodeStep.RemoveKernel => "removing a kernel",
         NodeStep.CephRestart => "restarting a daemon of Ceph",
         NodeStep.Back => "waiting for it to come back",
         NodeStep.MaintenanceOff or NodeStep.GuestsHome => "migrating guests back",

@@ -153,7 +153,7 @@ public sealed record HostLine(
             HostPhase.MoveGuests,
         NodeStep.Reboot or NodeStep.CephRestart or NodeStep.Back => HostPhase.Restart,
         NodeStep.MaintenanceOff or NodeStep.CephFlagsOff or NodeStep.GuestsHome => HostPhase.MoveBack,
-        NodeStep.Settle => HostPhase.Verify,
+        NodeStep.RemoveKernel or NodeStep.Settle => HostPhase.Verify,
         _ => null,
     };
 

@@ -15,7 +15,7 @@ public sealed class OrderForm
     [
         "reboot", "approve_reboots", "security_only", "guests", "guest_tag", "restart_services", "exclusions", "window_end",
         "without_quorum", "restart_ceph", "accept_repository_problems", "limits.patch_seconds", "limits.reboot_seconds",
-        "remove_old_kernels",
+        "remove_old_kernels", "remove_bad_kernels", "remove_kernel", "debian_security",
     ];
 
     /// <summary>True when each host is only emptied for a person.</summary>
@@ -66,7 +66,7 @@ public sealed class OrderForm
     public static OrderForm Of(JsonElement order)
     {
         var form = new OrderForm();
-        foreach (var field in Fields.Where(field => field.Name is not "window_end"))
+        foreach (var field in Fields.Where(field => field.Name is not ("window_end" or "remove_kernel")))
         {
             if (form.Applies(field) && Find(order, field.Name) is { } value)
             {
@@ -203,6 +203,15 @@ public sealed class OrderForm
         new("remove_old_kernels", "Old kernels", "false", OrderFieldKind.Switch, "Those that apt no longer needs.")
         {
             Choices = [("false", "keep them"), ("true", "remove them")],
+        },
+        new("remove_bad_kernels", "A bad new kernel", "false", OrderFieldKind.Switch, "It can't be configured, or fails its trial boot.")
+        {
+            Choices = [("false", "keep it"), ("true", "remove and hold it")],
+        },
+        new("remove_kernel", "Revert this kernel instead of updating", "", OrderFieldKind.Text, "Such as 7.0.14-1-pve, or newest."),
+        new("debian_security", "Proxmox packages", "false", OrderFieldKind.Switch, "Without them, nothing reboots.")
+        {
+            Choices = [("false", "include them"), ("true", "only Debian's security fixes")],
         },
         new("accept_warnings", "Accept these warnings", "", OrderFieldKind.Names, "Of Ceph, ZFS or the next boot. The plan names them."),
         new("accept_repository_problems", "Nodes with repository problems", "false", OrderFieldKind.Switch,

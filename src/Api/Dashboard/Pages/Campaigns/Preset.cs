@@ -29,5 +29,5 @@ public sealed record Preset(string Name, string Label, string Hint, IReadOnlyLis
 
     /// <summary>True for a setting that says what is updated, and so is a preset's.</summary>
     public static bool Decides(string setting) =>
-        setting.Split(':')[0] is "mode" or "guests" or "guest_tag" or "security_only" or "by_hand";
+        setting.Split(':')[0] is "mode" or "guests" or "guest_tag" or "security_only" or "by_hand" or "remove_kernel";
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Pages.Schedules;
 using NannyOrleans.Contracts.Notifications;
 using NannyOrleans.Contracts.Schedules;
@@ -41,7 +42,8 @@ public sealed record FirstSteps(Protection Protection, IReadOnlyList<ScheduleVie
 
     /// <summary>A schedule that updates hosts again and again; null for none.</summary>
     public ScheduleView? OfHosts => Schedules.FirstOrDefault(
-        schedule => schedule is { Spec.Action: "campaign", Next: not null } && !ScheduleWords.IsPlannedOnce(schedule));
+        schedule => schedule is { Spec.Action: "campaign", Next: not null } && !ScheduleWords.IsPlannedOnce(schedule)
+            && schedule.Spec.Options?.GetValueOrDefault("debian_security").ValueKind is not JsonValueKind.True);
 
     /// <summary>A schedule that installs updates on guests or other machines; null for none.</summary>
     public ScheduleView? Updating =>

@@ -10,8 +10,7 @@ namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 /// <summary>The state of a machine as a user thinks of it: its verdict, refined by its policy and its schedules.</summary>
 internal static class MachineState
 {
-    public static bool IsDown(AgentRow row) =>
-        row is { UpdateStatus: not null, UpdateFailure.Code: JobCode.ProbeFailed or JobCode.WorseAfterRun };
+    public static bool NeedsRepair(AgentRow row) => row.UpdateStatus is not null && JobCode.IsUnhealthy(row.UpdateFailure?.Code);
 
     public static bool IsWaiting(AgentRow row) =>
         row is { Scheduled: not null, Facets.Verdict: FacetState.NeedsWork, InstallFailure: null };
@@ -19,7 +18,8 @@ internal static class MachineState
     public static (string Word, Mood Mood) Describe(AgentRow row) => row switch
     {
         { UpdatePolicy: UpdatePolicy.Ignored } => ("Ignored", Mood.Neutral),
-        _ when IsDown(row) => ("Down", Mood.Bad),
+        { IsDown: true } => ("Down", Mood.Bad),
+        _ when NeedsRepair(row) => ("Reload failed", Mood.Bad),
         _ when IsWaiting(row) => ("Scheduled", Mood.Waiting),
         { Facets.Packages: var packages } when Moods.IsNotCovered(packages) => (Moods.WordOf(packages), Mood.Unknown),
         _ => (Moods.WordOf(row.Facets?.Verdict), Moods.Of(row.Facets?.Verdict)),

@@ -49,6 +49,7 @@ internal static class MachineWords
                 $"It lacks {worst.Summary}. It also has {facets.Applications.Summary.Split(", ")[0]}.",
             FacetCode.Pending => $"It lacks {worst.Summary}.",
             FacetCode.Worse => "It has been failing its health checks since an update.",
+            FacetCode.Unbootable => "It may not come back from its next reboot.",
             FacetCode.RestartNeeded => "It needs a reboot.",
             FacetCode.OldCode => $"It runs {worst.Summary}.",
             FacetCode.NoFixes => "Its repositories can't bring all fixes.",

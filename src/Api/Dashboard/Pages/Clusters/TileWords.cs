@@ -22,7 +22,7 @@ internal static class TileWords
             return "Not checked";
         }
 
-        if (row.UpdatePolicy is UpdatePolicy.Ignored || MachineState.IsDown(row))
+        if (row.UpdatePolicy is UpdatePolicy.Ignored || MachineState.NeedsRepair(row))
         {
             return MachineState.Describe(row).Word;
         }

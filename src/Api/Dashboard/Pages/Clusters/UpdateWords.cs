@@ -14,10 +14,11 @@ internal static class UpdateWords
         GuestRow { GuestAgent: "off", VmAgent: null } => "Install the agent to update this VM, or allow its QEMU guest agent.",
         GuestRow { UpdateImage: false } => "It was made from an image, so it is not updated. “Edit…” can change that.",
         { UpdateStatus: null } => "Its updates are not checked here.",
-        { UpdateStatus: "up-to-date", Facets.Restart.NeedsWork: true } when HasOthersOpen(row) =>
+        { UpdateStatus: "up-to-date", Facets.Restart.NeedsRestart: true } when HasOthersOpen(row) =>
             "All package updates are installed. Outdated libraries are still in use.",
         { UpdateStatus: "up-to-date" } when HasOthersOpen(row) => "No package updates are pending.",
-        { UpdateStatus: "up-to-date", Facets.Restart.NeedsWork: true } => "All updates are installed. Outdated libraries are still in use.",
+        { UpdateStatus: "up-to-date", Facets.Restart.NeedsRestart: true } =>
+            "All updates are installed. Outdated libraries are still in use.",
         { UpdateStatus: "up-to-date" } => "No updates are pending.",
         { UpdateStatus: "pending" } => $"It lacks {Show.Count(row.PendingUpdates ?? 0, "update")}. The next check lists the packages.",
         { Facets.Packages.Code: FacetCode.NoFixes } => "Fixes can't arrive, so an empty list says nothing.",

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace NannyOrleans.Agent.Diagnoses;
+namespace NannyOrleans.Agent.Linux;
 
 /// <summary>The kernel's list of file locks, <c>/proc/locks</c>.</summary>
 internal static class KernelLocks

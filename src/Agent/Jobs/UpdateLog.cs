@@ -1,10 +1,9 @@
 using System.Text;
-using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
 using NannyOrleans.Protocol.Jobs;
 
-namespace NannyOrleans.Agent.Updates;
+namespace NannyOrleans.Agent.Jobs;
 
 /// <summary>
 /// Joins what the runs of one job print into one log, live and at the end. A restarted agent builds it again from their files. The
@@ -15,6 +14,7 @@ internal sealed class UpdateLog(JournalEntry job, JobProgress progress)
     // The report keeps the beginning and the end of a long log. No run beside the installation may take all of that.
     private const int KeptOfRun = 32 * 1024;
     private const int KeptOfInstallation = 160 * 1024;
+    private const int LinesInPiece = JobOutput.MaxLength / 2048;
 
     private readonly List<string> texts = [];
     private long length;
@@ -27,10 +27,16 @@ internal sealed class UpdateLog(JournalEntry job, JobProgress progress)
     public long Length => length;
 
     /// <summary>Adds the line that says which run follows.</summary>
-    public void Heading(string title)
+    public void Heading(string title) => AddLines([$"== {title}"]);
+
+    /// <summary>Adds lines of up to 400 characters.</summary>
+    public void AddLines(IEnumerable<string> lines)
     {
-        var lacksLineEnd = texts is [.., var last] && !last.EndsWith('\n');
-        Add(lacksLineEnd ? $"\n== {title}\n" : $"== {title}\n");
+        foreach (var chunk in lines.Chunk(LinesInPiece))
+        {
+            var lacksLineEnd = texts is [.., var last] && !last.EndsWith('\n');
+            Add($"{(lacksLineEnd ? "\n" : "")}{string.Join('\n', chunk)}\n");
+        }
     }
 
     /// <summary>Adds a text of up to <see cref="JobOutput.MaxLength"/> bytes.</summary>

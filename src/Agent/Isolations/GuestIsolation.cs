@@ -1,0 +1,252 @@
+using System.Text.Json;
+using NannyOrleans.Agent.Guests;
+using NannyOrleans.Agent.HealthChecks;
+using NannyOrleans.Agent.Jobs;
+using NannyOrleans.Agent.Journal;
+using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Agent.Isolations;
+
+/// <summary>
+/// Keeps a guest's clients out from before its snapshot until its update is judged, and knows whether that has held. The filter lives only
+/// as long as this object, so a restarted agent finds the isolation broken.
+/// </summary>
+internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker checker, JobSteps journal) : IAsyncDisposable
+{
+    /// <summary>The longest isolation.</summary>
+    public static readonly TimeSpan Limit = TimeSpan.FromMinutes(30);
+
+    // The pre-update command and the snapshot may have to wait, which is not worth an outage.
+    private static readonly TimeSpan UntilInstallation = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan UntilRestarted = TimeSpan.FromMinutes(3);
+
+    private const string Begun = "isolation-begun";
+    private const string Held = "isolation-held";
+    private const string Breached = "isolation-breach";
+    private const int RestartSeconds = 300;
+
+    private NetworkFilter? filter;
+    private LoginWatch? logins;
+    private ITimer? impatience;
+    private FirstProcess? firstProcess;
+    private string[] blockedBefore = [];
+    private string whyLifted = "the agent was restarted";
+
+    /// <summary>What the task reports; null unless the isolation was considered.</summary>
+    public IsolationReport? Report { get; private set; }
+
+    /// <summary>True when the update runs, or ran, behind the filter.</summary>
+    public bool HasBegun { get; private set; }
+
+    /// <summary>True when this agent or an earlier one may have restarted the services.</summary>
+    public bool MayHaveRestarted => journal.Has("isolation-restart");
+
+    /// <summary>Says why the guest has to be updated live; null when it can be isolated.</summary>
+    public async Task<string?> FindObstacle(IReadOnlyList<ProbeResult> before)
+    {
+        var obstacle = (await Plan(before)).Obstacle;
+        Report = obstacle is null ? null : new() { Obstacle = obstacle };
+        return obstacle;
+    }
+
+    /// <summary>Records a reason of the caller's for a live update.</summary>
+    /// <param name="obstacle">Null when no update runs at all.</param>
+    public void Forgo(string? obstacle) => Report = obstacle is null ? null : new() { Obstacle = obstacle };
+
+    /// <summary>Isolates the guest, and restarts its applications. If they aren't healthy then, it lets the clients back in.</summary>
+    public async Task Begin(IReadOnlyList<ProbeResult> before)
+    {
+        var plan = await Plan(before);
+        var wasCutOff = journal.Has(Begun);
+        await journal.Once(Begun, string.Empty);
+        var obstacle = await journal.Once(
+            "isolation-baseline",
+            async () => wasCutOff ? "the agent was restarted while isolating it" : await TryBegin(plan, before) ?? "");
+        HasBegun = obstacle is "";
+        Report = new() { Obstacle = HasBegun ? null : obstacle };
+        if (!HasBegun)
+        {
+            await End();
+        }
+        else if (filter is not null)
+        {
+            impatience = checker.Clock.CreateTimer(
+                _ => Lift("its snapshot took too long"), null, UntilInstallation, Timeout.InfiniteTimeSpan);
+        }
+    }
+
+    /// <summary>Restarts the applications once more, after they have not come up in isolation.</summary>
+    public async Task RestartAgain(IReadOnlyList<ProbeResult> before)
+    {
+        var plan = await Plan(before);
+        await journal.Once("isolation-restart-again", async () => await Restart(plan) ?? "");
+    }
+
+    /// <summary>Notes which connections the old version has tried, so that they aren't taken for the new one's.</summary>
+    public async Task BeginInstallation()
+    {
+        impatience?.Dispose();
+        blockedBefore = await ListBlocked();
+    }
+
+    /// <summary>Notes the connections that were blocked since the installation began.</summary>
+    public async Task NoteBlocked()
+    {
+        var lines = await journal.Once(
+            "isolation-blocked",
+            async () => string.Join('\n', (await ListBlocked()).Except(blockedBefore).Take(IsolationReport.MaxBlocked)));
+        Report = Report! with { Blocked = lines is "" ? null : lines.Split('\n') };
+    }
+
+    /// <summary>
+    /// True when no client can have reached the guest so far. The answer is final, so <see cref="ConfirmBeforeRollback"/> follows.
+    /// </summary>
+    public async Task<bool> HasHeld()
+    {
+        if (!HasBegun)
+        {
+            return false;
+        }
+
+        var breach = await journal.Once("isolation-verdict", async () => await FindBreach() ?? "");
+        Report = Report! with { Breach = breach is "" ? null : breach };
+        return breach is "";
+    }
+
+    /// <summary>
+    /// Pauses the services and checks the isolation a last time. They then accept no write if the agent dies before the guest is stopped.
+    /// </summary>
+    public async Task<bool> ConfirmBeforeRollback(Func<Task> pause)
+    {
+        if (!await HasHeld())
+        {
+            return false;
+        }
+
+        var breach = await FindBreach(pause);
+        await journal.Once(breach is null ? Held : Breached, breach ?? string.Empty);
+        return breach is null;
+    }
+
+    /// <summary>Adds to the report what a rollback, or its refusal, has shown.</summary>
+    public async Task NoteRollback(bool isRolledBack)
+    {
+        if (journal.Has(Breached))
+        {
+            Report = Report! with { Breach = await journal.Once(Breached, string.Empty) };
+        }
+        else if (journal.Has(Held))
+        {
+            Report = Report! with { IsLossless = isRolledBack };
+        }
+    }
+
+    /// <summary>Lets the clients back in. Idempotent.</summary>
+    public async Task End(string why = "clients were let back in")
+    {
+        impatience?.Dispose();
+        logins?.Dispose();
+        if (filter is { } installed)
+        {
+            Lift(why);
+            filter = null;
+            await installed.DisposeAsync();
+        }
+    }
+
+    public async ValueTask DisposeAsync() => await End();
+
+    private void Lift(string why)
+    {
+        whyLifted = why;
+        filter?.Lift();
+    }
+
+    private async Task<IsolationPlan> Plan(IReadOnlyList<ProbeResult> before)
+    {
+        var json = await journal.Once("isolation-plan", async () =>
+            JsonSerializer.Serialize(await new IsolationSurvey(guest, job, checker).Run(before), AgentJson.Default.IsolationPlan));
+        return JsonSerializer.Deserialize(json, AgentJson.Default.IsolationPlan)!;
+    }
+
+    private async Task<string?> TryBegin(IsolationPlan plan, IReadOnlyList<ProbeResult> before)
+    {
+        try
+        {
+            firstProcess = (await guest.Process()).First ?? throw new StepException("it does not run");
+            var group = plan.UpdateGroup is { } path ? new ControlGroup(path) : null;
+            var rules = group is null ? FilterRules.ForVm(plan.Interfaces) : FilterRules.ForContainer(plan.Interfaces, group);
+            filter = await NetworkFilter.Install(guest.Node.Host, rules, group is null ? null : firstProcess.Pid, Limit);
+            logins = group is null ? null : new(group, checker.Clock);
+            whyLifted = $"it ended early or reached its limit of {Limit.TotalMinutes} minutes";
+        }
+        catch (StepException failure)
+        {
+            return $"the filter could not be installed ({failure.Message})";
+        }
+
+        await journal.Once("isolation-restart", string.Empty);
+        var problem = await Restart(plan) ?? await checker.WaitForRestart(before, UntilRestarted);
+        if (problem is null && await ListBlocked() is not [])
+        {
+            // A service that misses its network may give up a few seconds after its start, which must not count against the update.
+            problem = await checker.WaitForRestart(before, UntilRestarted, waitsUntilSteady: true);
+        }
+
+        return problem is null ? null : $"it isn't healthy without its network ({PlainText.Of(problem, 400)})";
+    }
+
+    private async Task<string?> Restart(IsolationPlan plan)
+    {
+        try
+        {
+            var facts = await checker.Observer.ReadFacts(HealthScripts.RestartApplications(plan.Restarts), RestartSeconds);
+            return facts.Has("@failed") ? "a service did not restart" : null;
+        }
+        catch (StepException failure)
+        {
+            return failure.Message;
+        }
+    }
+
+    private async Task<string[]> ListBlocked() => filter is null ? [] : await filter.ListBlocked() ?? [];
+
+    private async Task<string?> FindBreach(Func<Task>? pause = null)
+    {
+        if (filter is null)
+        {
+            return whyLifted;
+        }
+
+        try
+        {
+            if ((await guest.Process()).First != firstProcess)
+            {
+                return "the guest was stopped or rebooted";
+            }
+
+            var terminals = (await checker.Observer.ReadFacts(HealthScripts.ObserveTerminals(), seconds: 60)).FindNames("@terminal");
+            if (terminals.FirstOrDefault() is { } terminal)
+            {
+                return $"somebody has used its terminal {PlainText.Of(terminal, 40)}";
+            }
+
+            if (logins is not null && await logins.FindBypass(guest.Node.Stopping) is { } bypass)
+            {
+                return bypass;
+            }
+
+            if (pause is not null)
+            {
+                await pause();
+            }
+
+            return await filter.IsIntact() ? null : whyLifted;
+        }
+        catch (StepException failure)
+        {
+            return $"the guest could not be inspected ({PlainText.Of(failure.Message, 300)})";
+        }
+    }
+}

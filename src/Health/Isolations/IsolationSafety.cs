@@ -1,0 +1,163 @@
+using System.Net;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Observations;
+using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Readers;
+
+namespace NannyOrleans.Health.Isolations;
+
+/// <summary>
+/// Decides from a guest's health checks and the facts of <c>observe-isolation.sh</c> whether isolating it harms nobody, and whether its
+/// snapshot then has everything that an update can change.
+/// </summary>
+public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactSheet facts)
+{
+    // Their clients can't wait, and most of them aren't guests, so the dependencies between guests don't show them.
+    private static readonly (CheckId Port, string Role)[] SharedServices =
+    [
+        (CheckId.UdpPort(53), "a DNS server"), (CheckId.UdpPort(67), "a DHCP server"), (CheckId.TcpPort(445), "a file server"),
+        (CheckId.TcpPort(2049), "an NFS server"), (CheckId.TcpPort(3260), "an iSCSI target"), (CheckId.TcpPort(8007), "a Backup Server"),
+    ];
+
+    // These only use raw sockets to get an address or to announce the link.
+    private static readonly string[] NetworkManagers = ["dhclient", "dhcpcd", "udhcpc", "systemd-network*", "NetworkManager", "lldpd"];
+
+    // A database server has its acknowledged writes on disk, and the others have no clients' data.
+    private static readonly string[] NeedNoRestart =
+        ["postgres*", "mysql*", "mariadb*", "mongod*", "ssh", "sshd", "dropbear", "cron", "crond", "atd", "anacron", "polkit", "rsyslog"];
+
+    /// <summary>The services that must be restarted, so that what they only have in memory gets onto the disk.</summary>
+    public string[] Services =>
+    [
+        .. checks.Where(check => check is { Passed: true, Kind: not ProbeKind.OneShot })
+            .Select(check => check.Id.Service).OfType<string>()
+            .Where(name => !FixedServices.Has(name) && !ServiceNames.IsStartedBySystem(name) && !ServiceNames.Match(name, NeedNoRestart)),
+    ];
+
+    /// <summary>The same for containers, as <c>ENGINE:ID</c>. One that a unit runs is restarted with that unit.</summary>
+    public string[] Containers =>
+    [
+        .. ListContainers().Where(container => !ServiceNames.Match(container.Program, NeedNoRestart) && !IsRunByService(container))
+            .Select(container => $"{container.Engine}:{container.Id}"),
+    ];
+
+    /// <summary>The control group of commands from the host, as seen inside a container; null when it has no group of its own.</summary>
+    public string? UpdateGroup => facts.FindNames("@own-group").FirstOrDefault(group => group is not "/" && group != InitGroup);
+
+    /// <summary>The control group of the container's init, as seen inside it.</summary>
+    public string? InitGroup => facts.FindNames("@init-group").FirstOrDefault();
+
+    /// <summary>Says why the guest has to be updated live; null when it may be isolated.</summary>
+    /// <param name="uplinks">
+    /// The interfaces that the filter covers inside a container; empty for a VM, which is filtered on its host.
+    /// </param>
+    /// <param name="runsCommand">True for a helper script or an update command, which downloads while it runs.</param>
+    public string? FindObstacle(IReadOnlyList<string> uplinks, bool runsCommand)
+    {
+        var obstacle = FindOtherUsers() ?? FindEscapingState() ?? FindUnsavedMemory() ?? FindBypass(uplinks);
+        if (obstacle is null && runsCommand && facts.Has("@engine"))
+        {
+            obstacle = "its update command may download images through its container engine, which would be cut off too";
+        }
+
+        return obstacle is null ? null : PlainText.Of(obstacle, 400);
+    }
+
+    private static bool IsLocal(string host, HashSet<string> ownNames, bool isOfContainer)
+    {
+        if (host is "localhost" || ownNames.Contains(host))
+        {
+            return true;
+        }
+
+        // Containers reach each other by the names of their services.
+        return isOfContainer && !IPAddress.TryParse(host, out _) && (!host.Contains('.') || host is "host.docker.internal");
+    }
+
+    private string? FindOtherUsers()
+    {
+        foreach (var (port, role) in SharedServices)
+        {
+            if (checks.Any(check => check.Id == port && check.IsPublic))
+            {
+                return $"it is {role}";
+            }
+        }
+
+        // A container engine turns forwarding on for its own networks.
+        if (checks.Any(check => check.Id.Type is CheckType.Forwarding) && !facts.Has("@engine"))
+        {
+            return "it forwards the traffic of other machines";
+        }
+
+        return facts.FindNames("@tunnel").FirstOrDefault() is { } tunnel ? $"it runs a tunnel ({tunnel})" : null;
+    }
+
+    private string? FindEscapingState()
+    {
+        if (facts.FindNames("@share").FirstOrDefault() is { } share)
+        {
+            return $"its snapshot doesn't include the share {share}";
+        }
+
+        if (facts.FindNames("@device").FirstOrDefault() is { } device)
+        {
+            return $"its snapshot doesn't include the state of the device {device}";
+        }
+
+        var ownNames = facts.FindNames("@own-name");
+        var database = facts.Find("@database-host")
+            .FirstOrDefault(row => row.Length is 2 && !IsLocal(row[0], ownNames, row[1] is "container"));
+        return database is null ? null : $"it uses a database on {database[0]}";
+    }
+
+    private string? FindUnsavedMemory()
+    {
+        if (facts.FindNames("@unsaved").FirstOrDefault() is { } program)
+        {
+            return $"{program} may keep its data only in memory";
+        }
+
+        if (checks.FirstOrDefault(check => check is { Id.IsUserUnit: true, Passed: true }) is { } unit)
+        {
+            return $"the user service {unit.Id.Name} can't be restarted to save its data";
+        }
+
+        var hasSharedNetwork = ListContainers().Any(container => container.Network.StartsWith("container:", StringComparison.Ordinal));
+        return hasSharedNetwork ? "some of its containers use the network of another, so they can't be restarted together" : null;
+    }
+
+    private string? FindBypass(IReadOnlyList<string> uplinks)
+    {
+        if (facts.Has("@swarm"))
+        {
+            return "it is a member of a Docker swarm";
+        }
+
+        if (uplinks.Count is 0)
+        {
+            return null;
+        }
+
+        if (uplinks.Except(facts.FindNames("@plain-interface")).FirstOrDefault() is { } uplink)
+        {
+            return $"its interface {uplink} is renamed, or carries a bridge or VLAN, which would bypass the filter";
+        }
+
+        if (facts.FindNames("@direct-network").FirstOrDefault() is { } network)
+        {
+            return $"its container network {network} would bypass the filter";
+        }
+
+        var sniffer = facts.FindNames("@raw-socket").FirstOrDefault(program => !ServiceNames.Match(program, NetworkManagers));
+        return sniffer is null ? null : $"{sniffer} has a raw socket, which would bypass the filter";
+    }
+
+    private bool IsRunByService(RunningContainer container) =>
+        checks.Any(check => check.Passed && check.Id == CheckId.Unit(container.Unit));
+
+    private IEnumerable<RunningContainer> ListContainers() =>
+        facts.Find("@running").Where(row => row.Length is 5).Select(row => new RunningContainer(row[0], row[1], row[2], row[3], row[4]));
+
+    private sealed record RunningContainer(string Engine, string Id, string Program, string Network, string Unit);
+}

@@ -1,0 +1,78 @@
+# shellcheck shell=sh disable=SC2016,SC2034,SC2154 # awk's own text; common.sh and apt-update.sh set and ask for variables
+# Keeps bad versions away from this run and from unattended-upgrades. Part of apt-update.sh.
+#
+#   NANNY_BLOCKED_VERSIONS=NAME=VERSION[,...]  the versions that unattended-upgrades must not install; without it, none
+#   NANNY_KEEP_BLOCKS=1                        leaves those of the previous run in place instead
+#
+# These are pins rather than a Package-Blacklist, because a pin names the version and so never keeps the next one out.
+
+# apt uses the first pin that matches a version, so this must sort before the owner's files.
+block_file=/etc/apt/preferences.d/00-nannyorleans-holds
+
+# print_negative_pins FILE: for each name and version in FILE, except an installed one.
+print_negative_pins() {
+    awk -F '\t' '
+        FILENAME == ARGV[1] { if ($4 == "installed") is_installed[$1, $3] = 1; next }
+        $2 != "" && !(($1, $2) in is_installed) {
+            printf "Explanation: Held by NannyOrleans after a bad update.\nPackage: %s\nPin: version %s\nPin-Priority: -1\n\n", $1, $2
+        }' "$work/before" "$1"
+}
+
+# Half a file would break apt, so it is renamed into place, from a name that apt ignores.
+update_block_file() {
+    [ -z "${NANNY_KEEP_BLOCKS:-}" ] || return 0
+    [ "${NANNY_RESTART_SERVICES:-}" != alone ] || return 0 # such a task isn't told about holds
+    if [ -z "${NANNY_BLOCKED_VERSIONS:-}" ] || ! command -v unattended-upgrade >/dev/null; then
+        [ ! -e "$block_file" ] || rm -f "$block_file" || warn "$block_file is outdated, but could not be removed."
+        return 0
+    fi
+    split_versions "$NANNY_BLOCKED_VERSIONS" "$work/to-block"
+    print_negative_pins "$work/to-block" >"$work/blocks" 2>"$errors" || fail_to_write 'the list of held packages'
+    ! cmp -s "$work/blocks" "$block_file" || return 0
+    if mkdir -p "${block_file%/*}" && cp "$work/blocks" "$block_file~" && sync "$block_file~" && mv "$block_file~" "$block_file"; then
+        hide_block_file
+        warn_about_overridden_blocks
+    else
+        rm -f "$block_file~"
+        warn "$block_file could not be written, so unattended-upgrades may install a held version."
+    fi
+}
+
+warn_about_overridden_blocks() {
+    overridden=$(list_candidates_of "$work/to-block" | grep -Fxf "$work/to-block" | cut -f 1 | xargs)
+    [ -z "$overridden" ] || warn "Another apt pin overrides $block_file, so unattended-upgrades may install a held version of: $overridden."
+}
+
+# Our own runs go by the server's holds, and must still see a held version in order to report it as pending.
+hide_block_file() {
+    [ -e "$block_file" ] && [ ! -d "$work/preferences.d" ] || return 0
+    pin_parts=${block_file%/*}/
+    eval "$(apt-config shell pin_parts Dir::Etc::preferencesparts/d)"
+    [ "$pin_parts" = "${block_file%/*}/" ] || return 0
+    {
+        mkdir "$work/preferences.d" \
+            && find "$pin_parts" -mindepth 1 -maxdepth 1 ! -name "${block_file##*/}" -exec ln -s -t "$work/preferences.d" {} + \
+            && printf 'Dir::Etc::PreferencesParts "%s";\n' "$work/preferences.d" >>"$work/apt.conf"
+    } 2>"$errors" || fail_to_write 'the configuration for apt'
+}
+
+# For lift_version_holds.
+list_candidates() {
+    list_candidates_of "$work/bad-versions" -c "$work/apt.conf"
+}
+
+# list_candidates_of FILE [OPTION...]: prints the version that apt would install for each package in FILE.
+list_candidates_of() {
+    candidates_of=$1
+    shift
+    cut -f 1 "$candidates_of" | xargs apt-cache "$@" policy 3>&- | awk -v OFS='\t' '
+        /^[^ ]/ { name = $1; sub(/:$/, "", name) }
+        $1 == "Installed:" { installed = $2 "" }
+        $1 == "Candidate:" && $2 != installed && $2 != "(none)" { print name, $2 }'
+}
+
+pin_superseded_away() {
+    [ -s "$work/superseded" ] || return 0
+    print_negative_pins "$work/superseded" >"$work/pins" 2>"$errors" || fail_to_write 'the list of held packages'
+    put_pins_first
+}

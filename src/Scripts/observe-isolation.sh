@@ -1,0 +1,150 @@
+# shellcheck shell=sh disable=SC2016,SC2154 # awk's own text; observe.sh and external-data.sh stand before this
+# Lists the facts that decide whether a guest can be isolated during an update, which IsolationSafety in src/Health judges, and prepares an
+# isolated guest for its snapshot.
+#
+#   observe_isolation
+#   restart_applications NAME...    each is a service, or ENGINE:ID of a container
+#   observe_terminals               names the terminals that somebody has typed in since restart_applications
+#
+# The output has the format of observe.sh.
+
+isolation_mark=/run/nanny-isolated
+memory_stores='(redis|valkey|keydb)-server|mosquitto'
+
+observe_isolation() {
+    begin_observation
+    sed -n 's/^0::/@own-group\t/p' /proc/self/cgroup
+    sed -n 's/^0::/@init-group\t/p' /proc/1/cgroup
+    namespaces=$(list_network_namespaces) && [ -n "$namespaces" ] || exit 1
+    observe_links
+    observe_shares || exit 1
+    observe_descriptors
+    observe_memory_stores
+    observe_database_hosts
+    observe_running_containers docker dockerd || exit 1
+    observe_running_containers podman conmon || exit 1
+    echo end
+}
+
+# Prints one process of each network namespace.
+list_network_namespaces() {
+    # shellcheck disable=SC2012 # one process for all links
+    ls -l /proc/[0-9]*/ns/net | awk '/net:/ && !seen[$NF]++ { split($(NF - 2), path, "/"); print path[3] }'
+}
+
+observe_links() {
+    for link in /sys/class/net/*; do
+        set -- "$link"/upper_*
+        [ -e "$1" ] || [ -e "$link/master" ] || printf '@plain-interface\t%s\n' "${link##*/}"
+    done
+    for pid in $namespaces; do
+        sed -nE 's/^ *((tun|tap|ppp|tailscale|nebula|wt)[0-9]+|(wg|zt)[^:]*):.*/@tunnel\t\1/p' "/proc/$pid/net/dev"
+    done
+    grep -hxE 'cloudflared|newt|frpc|rathole|ngrok' /proc/[0-9]*/comm | sed 's/^/@tunnel\t/'
+}
+
+# A share that is mounted on demand counts too. The mounts of a container engine's volumes are in the same list.
+observe_shares() {
+    awk '$2 != "/" && $2 !~ /^\/(proc|sys|dev|run)(\/|$)/ && $3 !~ /^fuse[.](lxcfs|fuse-overlayfs|snapfuse)$/ &&
+        $3 ~ /^(nfs4?$|cifs|smb|fuse$|fuse[.]|ceph|glusterfs|9p|virtiofs|autofs)/ { print "@share\t" $2 }' /proc/self/mounts || return 1
+
+    # A container's network disks are connected by its host.
+    [ ! -e /run/systemd/container ] || return 0
+    for disk in /sys/class/iscsi_session/* /sys/block/nbd*/pid /sys/block/rbd* /sys/class/nvme-fabrics/ctl/nvme*; do
+        [ ! -e "$disk" ] || printf '@device\t%s\n' "$disk"
+    done
+}
+
+observe_descriptors() {
+    { sed 1d /proc/net/packet; timeout 10 ls -l /dev/null /proc/[0-9]*/fd; } | awk -v devices="$devices" '
+        /^[0-9a-f]+ +[0-9]/ { is_raw["socket:[" $NF "]"] = 1; next }
+        /^\/proc\// { split($0, path, "/"); next }
+        $NF in is_raw { file = "/proc/" path[3] "/comm"; getline program <file; close(file); print "@raw-socket\t" program }
+        ($NF ~ devices || $NF ~ /^\/dev\/(bus\/usb|hidraw)/) && $(NF - 2) > 2 && path[3] > 1 { print "@device\t" $NF }'
+}
+
+# Redis works in the directory of its data. An old dump there may be from before saving was turned off. Mosquitto saves nothing by default.
+observe_memory_stores() {
+    grep -HxE "$memory_stores" /proc/[0-9]*/comm | while IFS=: read -r file program; do
+        timeout 10 find "${file%comm}cwd/" "${file%comm}fd/" -maxdepth 1 \( -name '*.rdb' -mmin -1500 -o -lname '*.aof' \) | grep -q . ||
+            printf '@unsaved\t%s\n' "$program"
+    done
+}
+
+# Prints the hosts that programs are connected to on a database's port, or name as their database, and the guest's own names.
+observe_database_hosts() {
+    for pid in $namespaces; do
+        awk '/32 host LOCAL/ { print "@own-name\t" address } { address = $2 }' "/proc/$pid/net/fib_trie"
+        list_tcp_sockets "$pid" | awk -F '\t' -v ports="^($storage_ports)\$" '
+            $2 == "connects" && $4 ~ ports { print "@database-host\t" $3 "\tconnection" }'
+    done | sort -u
+    { uname -n; hostname -I | tr ' ' '\n'; } | tr '[:upper:]' '[:lower:]' | sed -n 's/^./@own-name\t&/p'
+    own_network=$(readlink /proc/1/ns/net)
+    for process in /proc/[0-9]*; do
+        read -r _ _ _ _ _ session _ <"$process/stat" || continue
+        [ "$session" = "${process#/proc/}" ] || continue
+        place=guest
+        [ "$(readlink "$process/ns/net")" = "$own_network" ] || place=container
+        { cat "$process/cmdline" "$process/environ" | tr '\0' '\n'; timeout 5 grep -v '^[[:space:]]*#' "$process/cwd/.env"; } \
+            | list_database_hosts | sed "s/.*/@database-host\\t&\\t$place/"
+    done | sort -u
+}
+
+# observe_running_containers ENGINE PROCESS: an engine is only queried while it runs, because a query would start it.
+observe_running_containers() {
+    grep -qx "$2" /proc/[0-9]*/comm || return 0
+    printf '@engine\t%s\n' "$1"
+    networks=$(timeout 15 "$1" network ls --format '{{.Driver}} {{.Name}}') && ids=$(timeout 15 "$1" ps -q) || return 1
+    printf '%s\n' "$networks" | sed -nE 's/^(macvlan|ipvlan) /@direct-network\t/p; s/^overlay .*/@swarm/p'
+    [ -n "$ids" ] || return 0
+    format='{{.Id}}|{{.State.Pid}}|{{.HostConfig.NetworkMode}}|{{printf "%q" (index .Config.Labels "PODMAN_SYSTEMD_UNIT")}}'
+    # shellcheck disable=SC2086 # a list of IDs
+    found=$(timeout 15 "$1" container inspect -f "$format" $ids) || return 1
+    printf '%s\n' "$found" | tr -d '"' | while IFS='|' read -r id pid network unit; do
+        printf '@running\t%s\t%s\t%s\t%s\t%s\n' "$1" "$id" "$(cat "/proc/$pid/comm")" "$network" "$unit"
+    done
+}
+
+# A clean stop makes a program save what it only has in memory. systemd orders the services of one request by their dependencies, and
+# finishes it even if this script is killed. The health checks judge the result.
+restart_applications() {
+    begin_observation
+    touch "$isolation_mark" || exit 1
+    units='' stores=''
+    for name; do
+        case $name in
+            docker:* | podman:*) if [ -z "$(list_stores_of "$name")" ]; then restart_container "$name" & else stores="$stores $name"; fi ;;
+            *) units="$units $name.service" ;;
+        esac
+    done
+    # shellcheck disable=SC2086 # names without blanks
+    [ -z "$units" ] || (set -f && systemctl reset-failed -- $units; systemctl restart -- $units) || echo @failed
+    wait
+
+    # The others may write to a store when they stop. It gets its own signal, which an entrypoint script might not pass on.
+    for name in $stores; do
+        for pid in $(list_stores_of "$name"); do
+            kill "$pid"
+            timeout 120 sh -c 'while [ -e "/proc/$0/exe" ]; do sleep 0.2; done' "$pid" || { echo @failed; continue 2; }
+        done
+        restart_container "$name"
+    done
+    echo end
+}
+
+restart_container() { "${1%%:*}" restart "${1#*:}" >/dev/null || echo @failed; }
+
+# Prints the processes of a container that keep their data in memory.
+list_stores_of() {
+    grep -lxE "$memory_stores" /proc/[0-9]*/comm | while IFS=/ read -r _ _ pid _; do
+        if grep -qF "${1#*:}" "/proc/$pid/cgroup"; then echo "$pid"; fi
+    done
+}
+
+# The kernel sets a terminal's access time when a program reads input from it.
+observe_terminals() {
+    begin_observation
+    [ -f "$isolation_mark" ] || exit 1
+    find -L /dev/console /dev/tty[0-9]* /dev/ttyS[0-9]* /dev/pts/[0-9]* -maxdepth 0 -anewer "$isolation_mark" | sed 's/^/@terminal\t/'
+    echo end
+}

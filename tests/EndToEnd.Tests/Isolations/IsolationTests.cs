@@ -1,0 +1,187 @@
+using System.Text.Json.Nodes;
+using NannyOrleans.EndToEnd.Tests.Protections;
+
+namespace NannyOrleans.EndToEnd.Tests.Isolations;
+
+/// <summary>Updates of an application in a real guest with a real filter, while clients keep writing.</summary>
+public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLab>
+{
+    // Waits once, so that a revert doesn't.
+    private const string Hold = "if mv /hold /held 2>/dev/null; then while [ -e /held ]; do sleep 0.1; done; fi";
+    private const string Download = """perl -MIO::Socket::INET -e "IO::Socket::INET->new(q(10.99.255.254:80)) or die" """;
+
+    private ProtectionLab Node => lab.Node;
+
+    [Fact]
+    public async Task A_failed_migration_is_rolled_back_without_loss_while_the_other_updates_stay()
+    {
+        await using var guest = await lab.StartContainer();
+        await guest.Offer("lab-library", "2");
+        await guest.Offer("lab-notes", "2", $"nft flush ruleset; sleep 2; {NotesGuest.BadMigration}");
+        await guest.Offer("lab-tool", "2");
+
+        // Each of its three steps takes about as long as another test's whole update, and one includes a reboot.
+        var id = Node.Start(guest.Vmid);
+        var path = $"/api/patches/{await id}";
+        await Node.Server.Until(() => Node.Server.Get(path), task => task["completed_at"] is not null, "its end", 5 * Waiting.Limit);
+        var update = await Node.Ends(id, "reverted");
+
+        Assert.Equal("2 1 2", await guest.ReadVersions());
+        Assert.Contains("none of their data was lost", ReadMessage(update));
+        Assert.Equal(1, Node.Tasks("vzrollback", guest.Vmid));
+        Assert.Equal(["lab-notes"], await ListHeld(guest));
+        await guest.AssertNothingIsLost();
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_good_version_stays_with_its_snapshot_and_each_step_can_be_reverted()
+    {
+        await using var guest = await lab.StartContainer();
+        await guest.Offer("lab-library", "2");
+        await guest.Offer("lab-notes", "2", "systemctl restart notes");
+        Assert.Contains("briefly unreachable", $"{(await Node.Server.PatchToEnd($"{guest.Vmid}", "dry-run"))["warnings"]}");
+
+        var update = await Node.Ends(Node.Start(guest.Vmid), null);
+
+        Assert.Equal("2 2 1", await guest.ReadVersions());
+        Assert.Equal("{}", update["evidence"]!["isolation"]!.ToJsonString());
+        Assert.Single(Node.Snapshots(guest.Vmid));
+        Assert.Contains("cut off from its clients", $"{await Node.Server.Get($"/api/agents/{guest.Vmid}/repairs")}");
+        await guest.AssertNothingIsLost();
+
+        Assert.Contains("lab-library", await Node.Ctl("revert", $"{guest.Vmid}", "lab-library", "--yes"));
+        Assert.Equal("1 2 1", await guest.ReadVersions());
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_VM_is_isolated_on_its_tap_device()
+    {
+        await using var guest = await lab.StartVm();
+        await guest.Offer("lab-notes", "2", $"sleep 2; {NotesGuest.BadMigration}");
+
+        var update = await Node.Ends(Node.Start(guest.Vmid), "rolled-back");
+
+        Assert.Contains("none of their data was lost", ReadMessage(update));
+        Assert.Equal("1 1 1", await guest.ReadVersions());
+        await guest.AssertNothingIsLost();
+    }
+
+    [Fact]
+    [Long]
+    public async Task An_update_command_can_download_while_its_application_is_cut_off()
+    {
+        await using var guest = await lab.StartContainer();
+        var script = $"{Download} && echo 2 >/opt/version && {NotesGuest.BadMigration}";
+        await guest.Run("echo 1 >/opt/version; echo \"$1\" >/opt/update", script);
+        await Node.Ctl("applications", "allow", $"{guest.Vmid}", "--yes");
+        await Node.Ctl(
+            "applications", "add", "notes", $"{guest.Vmid}", "--version-command", "cat /opt/version",
+            "--update-command", "sh -e /opt/update");
+
+        var request = new JsonObject { ["agent_id"] = $"{guest.Vmid}", ["mode"] = "apply", ["source"] = "application" };
+        var update = await Node.Ends(Node.Server.StartPatch(request), "rolled-back");
+
+        Assert.Contains("notes.service failed", ReadMessage(update));
+        Assert.Contains("none of their data was lost", ReadMessage(update));
+        Assert.Equal("1\n", await guest.Run("cat /opt/version"));
+        await guest.AssertNothingIsLost();
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_version_that_needs_the_network_to_start_is_undone_and_can_then_be_installed_live()
+    {
+        await using var guest = await lab.StartContainer();
+        await guest.Offer("lab-notes", "2", $"echo '{Download}' >/etc/notes-start; systemctl restart notes");
+
+        var update = await Node.Ends(Node.Start(guest.Vmid), "rolled-back");
+
+        Assert.Contains("blocked the new version's connections to 10.99.255.254:80", ReadMessage(update));
+        Assert.Equal(["lab-notes"], await ListHeld(guest));
+
+        await Node.Ctl("release", "lab-notes", "--on", $"{guest.Vmid}", "--yes");
+        var output = await Node.Ctl("install", $"{guest.Vmid}", "--no-isolate", "--yes");
+
+        Assert.True(await guest.ReadVersions() is "1 2 1", output);
+        await guest.AssertNothingIsLost();
+    }
+
+    [Fact]
+    [Long]
+    public async Task An_application_that_is_not_healthy_without_its_network_is_updated_live()
+    {
+        await using var guest = await lab.StartContainer();
+        await guest.Run("echo \"$1\" >/etc/notes-start", Download);
+        await guest.Offer("lab-notes", "2", "systemctl restart notes");
+
+        var update = await Node.Ends(Node.Start(guest.Vmid), null);
+
+        Assert.Contains("isn't healthy without its network", $"{update["evidence"]!["isolation"]!["obstacle"]}");
+        Assert.Equal("1 2 1", await guest.ReadVersions());
+        await guest.AssertNothingIsLost();
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_daemon_that_has_bypassed_the_filter_forbids_the_rollback()
+    {
+        await using var guest = await lab.StartContainer();
+        await guest.Offer("lab-notes", "2", $"setsid sleep 900 </dev/null >/dev/null 2>&1 & {NotesGuest.BadMigration}");
+
+        var update = await Node.Ends(Node.Start(guest.Vmid), "probe-failed");
+
+        Assert.Contains("sleep was started without systemd", ReadMessage(update));
+        Assert.Equal(0, Node.Tasks("vzrollback", guest.Vmid));
+    }
+
+    // Clients get in as soon as the agent is dead, so only a rollback that has stopped the services may go on.
+    [Theory]
+    [Long]
+    [InlineData("restart", "probe-failed")]
+    [InlineData("snapshot-locked", "probe-failed")]
+    [InlineData("installation", "probe-failed")]
+    [InlineData("repair", "probe-failed")]
+    [InlineData("rollback-locked", "rolled-back")]
+    [InlineData("start", "rolled-back")]
+    public async Task The_isolation_ends_when_the_agent_is_killed(string step, string code)
+    {
+        await using var guest = await lab.StartContainer();
+        var isInside = step is "restart" or "installation" or "repair";
+        var pause = Node.State($"pause-{guest.Vmid}-{step}");
+        await guest.Offer("lab-notes", "2", step switch
+        {
+            "installation" => $"touch /hold; {Hold}; {BreakVersion("")}",
+            "repair" => BreakVersion($"if [ -e /failed ]; then {Hold}; else touch /failed /hold; fi; "),
+            _ => BreakVersion(""),
+        });
+        await guest.Run(step is "restart" ? $"touch /hold; echo '{Hold}' >/etc/notes-start" : ":");
+        await File.WriteAllTextAsync(pause, "");
+        var id = Node.Start(guest.Vmid);
+        await Node.Server.Until(
+            async () => isInside ? await guest.Run("ls /held || true") is not "" : File.Exists($"{pause}.reached"), isHeld => isHeld, step);
+
+        await Node.KillAgent(isPowerCut: false);
+        if (step is not ("rollback-locked" or "start"))
+        {
+            await Node.Server.Until(
+                () => guest.Run("nft list tables; rm -f /held"), tables => !tables.Contains("nannyorleans"), "the filter's end");
+        }
+
+        File.Delete(pause);
+        Node.Lab.StartAgent("pve1");
+        await Node.Ends(id, code);
+        await guest.Run("rm -f /etc/notes-start; systemctl reset-failed; systemctl start notes");
+        await guest.AssertNothingIsLost();
+    }
+
+    // The new version accepts and saves writes for a moment, and then never starts again.
+    private static string BreakVersion(string onStart) =>
+        $"sleep 2; echo '{onStart}false' >/etc/notes-start; systemctl restart notes || true";
+
+    private static string ReadMessage(JsonNode update) => $"{update["failure"]!["message"]}";
+
+    private async Task<string[]> ListHeld(NotesGuest guest) =>
+        [.. (await Node.Server.PatchToEnd($"{guest.Vmid}", "dry-run"))["packages_held"]!.AsArray().Select(held => $"{held}").Order()];
+}

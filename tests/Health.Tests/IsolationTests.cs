@@ -1,0 +1,86 @@
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Isolations;
+using NannyOrleans.Health.Observations;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Health.Tests;
+
+public sealed class IsolationTests
+{
+    [Theory]
+    [InlineData("1.2-1", "1.3-1", "Vendor:stable", true)]
+    [InlineData("1.2", "1.3", null, true)]
+    [InlineData("2.0-rc1", "2.0-rc2", "Vendor:stable", true)]
+    [InlineData("1.2-1", "1.3-1~bpo13+1", "Debian Backports:stable-backports", true)]
+    [InlineData("1.2-1", "1.2-2", "Vendor:stable", false)]
+    [InlineData("1.2-1", "1.3-1", "Debian:13.1/stable", false)]
+    [InlineData("1.2-1", "1.3-1", "Ubuntu:24.04/noble-updates", false)]
+    [InlineData(null, "1.3-1", "Vendor:stable", false)]
+    public void Only_a_new_upstream_version_from_outside_the_distribution_is_an_applications(
+        string? installed, string offered, string? origin, bool expected) =>
+        Assert.Equal(expected, NewVersions.IsOfApplication(installed, offered, origin, isSecurity: false));
+
+    [Theory]
+    [InlineData("", null)]
+    [InlineData("@share\t/mnt/nas", "the share /mnt/nas")]
+    [InlineData("@device\t/dev/ttyUSB0", "the device /dev/ttyUSB0")]
+    [InlineData("@tunnel\twg0", "a tunnel (wg0)")]
+    [InlineData("@database-host\t10.0.0.9\tconnection", "a database on 10.0.0.9")]
+    [InlineData("@database-host\tdb\tguest", "a database on db")]
+    [InlineData("@database-host\tdb\tcontainer", null)]
+    [InlineData("@database-host\tdb.lan\tcontainer", "a database on db.lan")]
+    [InlineData("@database-host\t10.0.0.9\tconnection\n@own-name\t10.0.0.9", null)]
+    [InlineData("@unsaved\tredis-server", "only in memory")]
+    [InlineData("@swarm", "Docker swarm")]
+    [InlineData("@direct-network\tlan", "container network lan")]
+    [InlineData("@raw-socket\tdhclient", null)]
+    [InlineData("@raw-socket\tkeepalived", "keepalived has a raw socket")]
+    public void A_guest_whose_state_or_traffic_can_escape_is_updated_live(string rows, string? expected)
+    {
+        var obstacle = Survey(rows).FindObstacle(["eth0"], runsCommand: false);
+
+        Assert.Equal(expected is null, obstacle is null);
+        Assert.Contains(expected ?? "", obstacle ?? "");
+    }
+
+    [Fact]
+    public void An_interface_that_the_guest_does_not_confirm_is_an_obstacle() =>
+        Assert.Contains("eth1", Survey("").FindObstacle(["eth0", "eth1"], runsCommand: false));
+
+    [Theory]
+    [InlineData(true, "it is a DNS server")]
+    [InlineData(false, null)]
+    public void A_DNS_server_only_counts_if_others_can_reach_it(bool isPublic, string? expected)
+    {
+        var safety = Survey("", new HealthResult(CheckId.UdpPort(53)) { IsPublic = isPublic });
+
+        Assert.Equal(expected, safety.FindObstacle(["eth0"], runsCommand: false));
+    }
+
+    [Fact]
+    public void Applications_are_restarted_but_database_servers_and_stopped_services_are_not()
+    {
+        var safety = Survey(
+            "@running\tdocker\taa\tredis-server\tbridge\t\n@running\tdocker\tbb\tpostgres\tbridge\t",
+            new(CheckId.Unit("shop.service")),
+            new(CheckId.Unit("postgresql@17-main.service")),
+            new(CheckId.Unit("ssh.service")),
+            new(CheckId.Unit("import.service")) { Kind = ProbeKind.OneShot },
+            new(CheckId.Unit("broken.service"), FailureType.Stopped));
+
+        Assert.Equal(["shop"], safety.Services);
+        Assert.Equal(["docker:aa"], safety.Containers);
+    }
+
+    [Theory]
+    [InlineData(ProtectionMethod.Snapshot, RollbackRule.WithoutData, false, true)]
+    [InlineData(ProtectionMethod.Snapshot, RollbackRule.WithData, true, true)]
+    [InlineData(ProtectionMethod.Snapshot, RollbackRule.WithoutData, true, false)]
+    [InlineData(ProtectionMethod.Snapshot, RollbackRule.Never, false, false)]
+    [InlineData(ProtectionMethod.Backup, RollbackRule.WithData, false, false)]
+    public void Only_a_guest_that_may_be_rolled_back_is_isolated(ProtectionMethod method, RollbackRule rule, bool hasData, bool expected) =>
+        Assert.Equal(expected, IsolationObstacles.FindInProtection(new() { Method = method, Rollback = rule }, hasData) is null);
+
+    private static IsolationSafety Survey(string rows, params HealthResult[] checks) =>
+        new(checks, FactSheet.Parse($"guest\n@plain-interface\teth0\n{rows}\nend\n"));
+}

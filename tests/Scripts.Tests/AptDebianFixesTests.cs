@@ -1,0 +1,50 @@
+using static NannyOrleans.Scripts.Tests.AptSecurityTests;
+
+namespace NannyOrleans.Scripts.Tests;
+
+/// <summary>Installing only Debian's security fixes on a node.</summary>
+public sealed class AptDebianFixesTests
+{
+    [Theory]
+    [ClassData(typeof(AptReleases))]
+    public async Task Only_Debians_own_harmless_fixes_are_installed(string release)
+    {
+        await using var machine = await DebianMachine.Start(isContainer: false, release);
+        var plain = Each("1", "lab-ssh", "lab-editor", "lab-needy", "lab-rival", "lab-victim", "lab-held", "intel-microcode", "lab-dkms");
+        var ofProxmox = Each("1", "proxmox-ve", "lab-rebuilt");
+        await machine.Install([.. plain, .. ofProxmox]);
+        await machine.PublishIn(Archive.Debian(release), [.. plain, new("lab-editor", "2")]);
+        await machine.PublishIn(Archive.Proxmox(release), [.. ofProxmox, new("proxmox-ve", "2")]);
+        await machine.PublishIn(
+            Archive.Security(release),
+            [
+                .. Each("2", "lab-ssh", "lab-rebuilt", "lab-held", "intel-microcode", "lab-dkms"),
+                Needing("lab-needy", "2", "proxmox-ve (>= 2)"), new("lab-rival", "2") { Fields = "Conflicts: lab-victim" },
+            ]);
+        machine.Variables = ["NANNY_DEBIAN_FIXES=1"];
+
+        var found = (await machine.Patch("--host", "--security-only", "--exclude", "lab-held")).Succeeded();
+
+        Assert.Equal(["lab-ssh 1 2"], found.Changes);
+        Assert.Empty(found.Removed);
+    }
+
+    [Fact]
+    public async Task A_follower_installs_only_what_it_had_seen_before_the_leaders_task()
+    {
+        await using var machine = await DebianMachine.Start(isContainer: false, "bookworm");
+        await machine.Install(Each("1", "proxmox-ve", "lab-ssh", "lab-curl"));
+        await machine.PublishIn(Archive.Debian("bookworm"), Each("1", "lab-ssh", "lab-curl"));
+
+        Assert.Empty(await Run(task: 1, leadersTask: 0, new Package("lab-ssh", "2")));
+        Assert.Equal(["lab-ssh 1 2"], await Run(task: 3, leadersTask: 2, new Package("lab-curl", "2")));
+        Assert.Empty(await Run(task: 5, leadersTask: 4, new Package("lab-curl", "3")));
+
+        async Task<IEnumerable<string>> Run(int task, int leadersTask, params Package[] fixes)
+        {
+            await machine.PublishIn(Archive.Security("bookworm"), fixes);
+            machine.Variables = [$"NANNY_DEBIAN_FIXES={task}", $"NANNY_FIXES_SEEN_BEFORE={leadersTask}"];
+            return (await machine.Patch("--host", "--security-only")).Succeeded().Changes;
+        }
+    }
+}
