@@ -15,9 +15,6 @@ namespace NannyOrleans.Agent.HealthChecks;
 /// <param name="process">A process of the container, whose network namespace connects; null for this machine's own.</param>
 internal sealed partial class MachineNetwork(IReadOnlyList<IPAddress> addresses, int? process)
 {
-    /// <summary>The hop limit of connections from the host, by which the filter of an isolated VM recognises the health checks.</summary>
-    public const int HopLimit = 77;
-
     private const int LongestAnswer = 1 << 20;
 
     /// <summary>True once the machine has accepted a connection or answered a datagram.</summary>
@@ -175,7 +172,7 @@ internal sealed partial class MachineNetwork(IReadOnlyList<IPAddress> addresses,
         const int NetworkNamespace = 0x40000000, Inet = 2, Inet6 = 10, CloseOnExec = 0x80000;
         if (process is null)
         {
-            return new(family, type, type is SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp) { Ttl = HopLimit };
+            return new(family, type, type is SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
         }
 
         using var network = File.OpenHandle($"/proc/{process}/ns/net");

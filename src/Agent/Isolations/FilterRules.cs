@@ -1,14 +1,10 @@
-using NannyOrleans.Agent.HealthChecks;
-
 namespace NannyOrleans.Agent.Isolations;
 
 /// <summary>
 /// Writes the nftables table that isolates a guest. It uses neither connection tracking nor marks, so it also stops established
 /// connections, and can't disturb a guest's firewall or VPN client.
 /// </summary>
-/// <param name="Family">The table's family.</param>
-/// <param name="Body">Its sets and chains, on one line.</param>
-internal sealed record FilterRules(string Family, string Body)
+internal static class FilterRules
 {
     // The same as storage_ports in external-data.sh. A migration of a remote database would escape the snapshot.
     private const string DatabasePorts = "{ 1433, 1521, 2379, 3306-3309, 5432-5439, 5984, 6379, 6432, 8086, 9042, 9200, 26257, 27017 }";
@@ -31,35 +27,16 @@ internal sealed record FilterRules(string Family, string Body)
     /// <summary>The rules inside a container's network namespace. They run before any NAT, so they also cover published ports.</summary>
     /// <param name="uplinks">The container's interfaces.</param>
     /// <param name="update">The control group whose TCP connections may pass.</param>
-    public static FilterRules ForContainer(IEnumerable<string> uplinks, ControlGroup update)
+    public static string ForContainer(IEnumerable<string> uplinks, ControlGroup update)
     {
         var names = Quote(uplinks);
         var isOfUpdate = $"socket cgroupv2 level {update.Level} \"{update.PathForNft}\"";
-        return new("inet", $"{Block} "
+        return $"{Block} "
             + $"chain incoming {{ type filter hook prerouting priority -350; iifname != {names} accept; {Links} {Answers} "
             + $"meta l4proto tcp {isOfUpdate} accept; drop; }}; "
             + $"chain outgoing {{ type filter hook output priority -350; oifname != {names} accept; "
             + $"tcp dport != {DatabasePorts} {isOfUpdate} accept; jump block; }}; "
-            + $"chain forwarded {{ type filter hook forward priority -350; oifname {names} jump block; }};");
-    }
-
-    /// <summary>
-    /// The rules on a VM's tap devices. They can't tell an update from a service, so only the node's health checks may pass.
-    /// </summary>
-    public static FilterRules ForVm(IEnumerable<string> taps)
-    {
-        var devices = $"devices = {Quote(taps)} priority -500";
-        const string Check = "meta skuid 0 meta l4proto { tcp, udp }";
-        const int Hops = MachineNetwork.HopLimit;
-        return new("netdev", $"{Block} "
-            + "set checks4 { type ipv4_addr . inet_service; flags dynamic, timeout; timeout 1m; }; "
-            + "set checks6 { type ipv6_addr . inet_service; flags dynamic, timeout; timeout 1m; }; "
-            + $"chain incoming {{ type filter hook egress {devices}; meta protocol arp accept; {Links} "
-            + $"{Check} ip ttl {Hops} update @checks4 {{ ip saddr . th sport }} accept; "
-            + $"{Check} ip6 hoplimit {Hops} update @checks6 {{ ip6 saddr . th sport }} accept; "
-            + $"{Answers} tcp flags & rst == rst accept; drop; }}; "
-            + $"chain outgoing {{ type filter hook ingress {devices}; meta protocol arp accept; "
-            + "ip daddr . th dport @checks4 accept; ip6 daddr . th dport @checks6 accept; jump block; };");
+            + $"chain forwarded {{ type filter hook forward priority -350; oifname {names} jump block; }};";
     }
 
     private static string Quote(IEnumerable<string> names) => $"{{ {string.Join(", ", names.Select(name => $"\"{name}\""))} }}";

@@ -175,10 +175,10 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
         try
         {
             firstProcess = (await guest.Process()).First ?? throw new StepException("it does not run");
-            var group = plan.UpdateGroup is { } path ? new ControlGroup(path) : null;
-            var rules = group is null ? FilterRules.ForVm(plan.Interfaces) : FilterRules.ForContainer(plan.Interfaces, group);
-            filter = await NetworkFilter.Install(guest.Node.Host, rules, group is null ? null : firstProcess.Pid, Limit);
-            logins = group is null ? null : new(group, checker.Clock);
+            var group = new ControlGroup(plan.UpdateGroup!);
+            using var network = ContainerNetwork.Open(guest.Vmid, firstProcess.Pid);
+            filter = await NetworkFilter.Install(guest.Node.Host, FilterRules.ForContainer(plan.Interfaces, group), network, Limit);
+            logins = new(group, checker.Clock);
             whyLifted = $"it ended early or reached its limit of {Limit.TotalMinutes} minutes";
         }
         catch (StepException failure)

@@ -15,10 +15,10 @@ namespace NannyOrleans.Agent.Isolations;
 /// <param name="Obstacle">Why it has to be updated live; null when it may be isolated.</param>
 internal sealed record IsolationPlan(string? Obstacle)
 {
-    /// <summary>A container's interfaces, or a VM's tap devices.</summary>
+    /// <summary>The container's interfaces.</summary>
     public IReadOnlyList<string> Interfaces { get; init; } = [];
 
-    /// <summary>The control group of a container's update; null for a VM.</summary>
+    /// <summary>The control group of the update; null if there is an obstacle.</summary>
     public string? UpdateGroup { get; init; }
 
     /// <summary>The services and containers that are restarted before the snapshot.</summary>
@@ -66,10 +66,9 @@ internal sealed class IsolationSurvey(PveGuest guest, PatchJob job, HealthChecke
             return PlainText.Of(obstacle, 400);
         }
 
-        var runsCommands = job.Applications is not null || job.CommandBefore is not null || job.CommandAfter is not null;
-        if (file.Type is GuestType.Qemu && runsCommands)
+        if (file.Type is not GuestType.Lxc)
         {
-            return "its update runs a helper script or command, which would have no network in an isolated VM";
+            return IsolationObstacles.Vm;
         }
 
         return before.Any(probe => probe.IsOfType(CheckType.Unit)) ? null : "it has no systemd to restart its services with";
@@ -102,18 +101,17 @@ internal sealed class IsolationSurvey(PveGuest guest, PatchJob job, HealthChecke
 
     private async Task<IsolationPlan> Inspect(GuestSnapshots file, HealthResult[] checks)
     {
-        var isContainer = file.Type is GuestType.Lxc;
-        string[] interfaces = isContainer ? file.InterfaceNames : [.. file.Conf.Networks.Select(net => $"tap{guest.Vmid}i{net.Key[3..]}")];
+        var interfaces = file.InterfaceNames;
         if (interfaces.Length is 0 || !interfaces.All(IsInterfaceName))
         {
             return new("it has no network interface that can be filtered");
         }
 
         var safety = new IsolationSafety(checks, await checker.Observer.ReadFacts(HealthScripts.ObserveIsolation(), ScriptSeconds));
-        var obstacle = safety.FindObstacle(isContainer ? interfaces : [], runsCommand: job.Applications is not null)
-            ?? await FindRebootObstacle(isContainer) ?? await FindSparedService(safety.Services);
-        var group = obstacle is null && isContainer ? await LocateUpdateGroup(safety) : null;
-        if (obstacle is null && isContainer && group is null)
+        var obstacle = safety.FindObstacle(interfaces, runsCommand: job.Applications is not null)
+            ?? await FindRebootObstacle() ?? await FindSparedService(safety.Services);
+        var group = obstacle is null ? await LocateUpdateGroup(safety) : null;
+        if (obstacle is null && group is null)
         {
             obstacle = "its update's connections can't be distinguished from those of its services";
         }
@@ -125,11 +123,11 @@ internal sealed class IsolationSurvey(PveGuest guest, PatchJob job, HealthChecke
         name.Length is > 0 and < 16 && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_');
 
     // A rollback reboots the guest. A short job, such as one that the previous step has started, gets a moment to finish.
-    private async Task<string?> FindRebootObstacle(bool isContainer)
+    private async Task<string?> FindRebootObstacle()
     {
         for (var attempt = 1; ; attempt++)
         {
-            var facts = await checker.Observer.ReadFacts(HealthScripts.ObserveReboot(isContainer), ScriptSeconds);
+            var facts = await checker.Observer.ReadFacts(HealthScripts.ObserveReboot(isContainer: true), ScriptSeconds);
             if (RebootSafety.FindObstacles(facts, new(restartRules.Never)).MaxBy(obstacle => obstacle.NeedsPerson) is not { } obstacle)
             {
                 return null;
@@ -154,13 +152,11 @@ internal sealed class IsolationSurvey(PveGuest guest, PatchJob job, HealthChecke
 
     private async Task<ControlGroup?> LocateUpdateGroup(IsolationSafety safety)
     {
-        if ((await guest.Process()).First is not { } init || ReadNetworkNamespace($"{init.Pid}") == ReadNetworkNamespace("self"))
+        if ((await guest.Process()).First is not { } init)
         {
             return null;
         }
 
         return ControlGroup.Locate(ControlGroup.ReadGroupOf(init.Pid), safety.InitGroup, safety.UpdateGroup);
     }
-
-    private static string? ReadNetworkNamespace(string process) => new FileInfo($"/proc/{process}/ns/net").LinkTarget;
 }

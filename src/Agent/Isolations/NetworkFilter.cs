@@ -31,16 +31,16 @@ internal sealed partial class NetworkFilter : IAsyncDisposable
 
     /// <summary>Installs the table, and returns once the kernel has it.</summary>
     /// <param name="host">Finds the programs.</param>
-    /// <param name="rules">The table's content.</param>
-    /// <param name="process">A process whose network namespace gets the table; null for the host's.</param>
+    /// <param name="rules">The table's sets and chains, on one line.</param>
+    /// <param name="network">The namespace that gets the table.</param>
     /// <param name="limit">When the table is removed at the latest.</param>
     /// <exception cref="StepException">The table was not installed.</exception>
-    public static async Task<NetworkFilter> Install(Host host, FilterRules rules, int? process, TimeSpan limit)
+    public static async Task<NetworkFilter> Install(Host host, string rules, ContainerNetwork network, TimeSpan limit)
     {
         // A guest can't prepare a table of this name.
         var name = $"nannyorleans_{Guid.NewGuid():N}"[..24];
-        var filter = new NetworkFilter(StartOwner(host, name, process, limit), $"{rules.Family} {name}");
-        if (await filter.Run($"add table {filter.table} {{ flags owner; {rules.Body} }}\n") is not null)
+        var filter = new NetworkFilter(StartOwner(host, name, network, limit), $"inet {name}");
+        if (await filter.Run($"add table {filter.table} {{ flags owner; {rules} }}\n") is not null)
         {
             return filter;
         }
@@ -102,11 +102,10 @@ internal sealed partial class NetworkFilter : IAsyncDisposable
 
     // The agent's own unit may not change a network, so where systemd runs, nft gets a unit of its own. Without a home it writes no
     // history.
-    private static Process StartOwner(Host host, string name, int? process, TimeSpan limit)
+    private static Process StartOwner(Host host, string name, ContainerNetwork network, TimeSpan limit)
     {
-        string[] enter = process is null ? [] : ["nsenter", $"--net=/proc/{process}/ns/net"];
         IReadOnlyList<string> command =
-            ["env", "HOME=/nonexistent", "timeout", "-s", "KILL", $"{(int)limit.TotalSeconds}", .. enter, "nft", "-i"];
+            ["env", "HOME=/nonexistent", "timeout", "-s", "KILL", $"{(int)limit.TotalSeconds}", "nsenter", $"--net={network.Path}", "nft", "-i"];
         if (TransientUnit.Possible(host))
         {
             var unit = new TransientUnit($"nannyagent-{name}", "Isolation of a guest by nannyagent");

@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Health.Isolations;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Domain.Protections;
@@ -28,6 +29,11 @@ public static class Isolations
         if (machine.Guest is not { } guest)
         {
             return "it is updated by its own agent, which needs the network";
+        }
+
+        if (guest.Seen.Type is not GuestType.Lxc)
+        {
+            return IsolationObstacles.Vm;
         }
 
         if (machine.Node.Means is not { Isolates: true })

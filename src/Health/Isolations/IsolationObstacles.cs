@@ -8,6 +8,9 @@ public static class IsolationObstacles
     /// <summary>For the guest of a server or its database.</summary>
     public const string Server = "NannyOrleans or its database runs in it";
 
+    /// <summary>For a VM, whose filter would have to be in its node's network namespace.</summary>
+    public const string Vm = "only containers can be isolated";
+
     /// <summary>For a guest that gets no snapshot.</summary>
     public const string NoSnapshot = "it gets no snapshot to roll back to";
 

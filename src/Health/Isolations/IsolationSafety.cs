@@ -48,9 +48,7 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
     public string? InitGroup => facts.FindNames("@init-group").FirstOrDefault();
 
     /// <summary>Says why the guest has to be updated live; null when it may be isolated.</summary>
-    /// <param name="uplinks">
-    /// The interfaces that the filter covers inside a container; empty for a VM, which is filtered on its host.
-    /// </param>
+    /// <param name="uplinks">The interfaces that the filter covers.</param>
     /// <param name="runsCommand">True for a helper script or an update command, which downloads while it runs.</param>
     public string? FindObstacle(IReadOnlyList<string> uplinks, bool runsCommand)
     {
@@ -132,11 +130,6 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
         if (facts.Has("@swarm"))
         {
             return "it is a member of a Docker swarm";
-        }
-
-        if (uplinks.Count is 0)
-        {
-            return null;
         }
 
         if (uplinks.Except(facts.FindNames("@plain-interface")).FirstOrDefault() is { } uplink)

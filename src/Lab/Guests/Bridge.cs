@@ -38,10 +38,8 @@ internal sealed class Bridge(LabDirectory directory)
     public string NetworkNamespace() => $"/proc/{Ensure()}/ns/net";
 
     /// <summary>The command that LXC runs with the host's end of a new interface. The bridge is made first when it is not there.</summary>
-    public string PlugCommand(int vmid, string key, string value) => Plug(PortOf(vmid, key), NetworkOption.IsDown(value) ? "down" : "up");
-
-    /// <summary>The same for a VM's first interface, whose port is named like its tap device.</summary>
-    public string PlugVmCommand(int vmid) => Plug($"tap{vmid}i0", "up");
+    public string PlugCommand(int vmid, string key, string value) =>
+        $"/bin/sh {folder}/plug.sh {Ensure()} {PortOf(vmid, key)} {(NetworkOption.IsDown(value) ? "down" : "up")}";
 
     /// <summary>Connects or disconnects an interface that a running container was started with.</summary>
     public void Replug(int vmid, string key, string value)
@@ -65,8 +63,6 @@ internal sealed class Bridge(LabDirectory directory)
     public void Remove() => Processes.KillAll(() => Processes.Find(IsListener));
 
     private static string PortOf(int vmid, string key) => $"veth{vmid}i{key["net".Length..]}";
-
-    private string Plug(string port, string state) => $"/bin/sh {folder}/plug.sh {Ensure()} {port} {state}";
 
     private bool IsListener(string[] words) => words.Contains(Listener);
 

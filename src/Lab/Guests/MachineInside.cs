@@ -148,7 +148,7 @@ internal sealed class MachineInside(LabDirectory directory, LabPlan plan, int vm
         lxc.net.0.type = veth
         lxc.net.0.flags = up
         lxc.net.0.ipv4.address = 10.99.{vmid / 256 % 256}.{vmid % 256}/16
-        lxc.net.0.script.up = {new Bridge(directory).PlugVmCommand(vmid)}
+        lxc.net.0.script.up = {new Bridge(directory).PlugCommand(vmid, "net0", "bridge=vmbr0")}
         {ContainerConfig.Systemd}
         """);
 

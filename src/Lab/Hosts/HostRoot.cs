@@ -53,8 +53,7 @@ internal static class HostRoot
             .Replace("HOST", host.Name, StringComparison.Ordinal);
         LabDirectory.Replace($"{root}/usr/bin/env", env, Guests.SimulatedGuests.Executable);
         LabDirectory.Replace($"{root}/usr/bin/getent", NameService(root), Guests.SimulatedGuests.Executable);
-        var nft = Resource.Text("host/nft.sh").Replace("LAB", Quote(directory.Path), StringComparison.Ordinal);
-        LabDirectory.Replace($"{root}/usr/sbin/nft", nft, Guests.SimulatedGuests.Executable);
+        LabDirectory.Replace($"{root}/usr/sbin/nft", Resource.Text("host/nft.sh"), Guests.SimulatedGuests.Executable);
         foreach (var tool in new[] { "lxc-attach", "lxc-info" })
         {
             LabDirectory.Replace($"{root}/usr/bin/{tool}", LxcTool(directory, plan, host.Name, tool), Guests.SimulatedGuests.Executable);

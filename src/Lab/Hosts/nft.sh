@@ -1,8 +1,7 @@
 #!/bin/sh
-# nft of a lab host. It runs in a guest's network or else at the bridge, so that this machine's firewall is never touched.
-lab=LAB
+# nft of a lab host. A lab's agent runs in this machine's network, so only a call that has entered another namespace is passed on.
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 own=$(readlink -v /proc/self/ns/net) && callers=$(readlink -v "/proc/$PPID/ns/net") || exit 1
 [ "$own" = "$callers" ] || exec nft "$@"
-read -r bridge _ <"$lab/state/bridge/process" || exit 1
-exec nsenter --net="/proc/$bridge/ns/net" nft "$@"
+echo "The lab only runs nft in a guest's network." >&2
+exit 1

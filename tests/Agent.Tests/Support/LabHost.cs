@@ -28,6 +28,7 @@ public sealed class LabHost : IDisposable
         File.CreateSymbolicLink(Path.Combine(Bin, "qm"), $"{AppContext.BaseDirectory}Fixtures/programs/silent.sh");
         File.CreateSymbolicLink(Path.Combine(Bin, "pct"), $"{AppContext.BaseDirectory}Fixtures/programs/silent.sh");
         File.CreateSymbolicLink(Path.Combine(Bin, "lxc-attach"), $"{AppContext.BaseDirectory}Fixtures/programs/lxc-attach.sh");
+        File.CreateSymbolicLink(Path.Combine(Bin, "nft"), $"{AppContext.BaseDirectory}Fixtures/programs/nft.sh");
         Host = new Host(Directory, SearchPath);
     }
 

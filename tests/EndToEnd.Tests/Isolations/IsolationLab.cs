@@ -5,8 +5,6 @@ namespace NannyOrleans.EndToEnd.Tests.Isolations;
 /// <summary>A node whose guests have systemd and are on the bridge, where clients can reach them.</summary>
 public sealed class IsolationLab : IAsyncLifetime
 {
-    internal const int Vm = 201;
-
     private const int First = 101;
     private const string Packages = "packages=iproute2,nftables";
 
@@ -18,7 +16,6 @@ public sealed class IsolationLab : IAsyncLifetime
         [
             "host 1 pve1 10.97.0.11",
             .. Enumerable.Range(First, TestSize.Of(usual: 1, whenLong: 14)).Select(id => $"guest {id} lxc pve1 off notes-{id} {Packages}"),
-            .. TestSize.Of<string[]>([], [$"guest {Vm} qemu pve1 off notes-{Vm} {Packages}"]),
         ],
     };
 
@@ -33,15 +30,5 @@ public sealed class IsolationLab : IAsyncLifetime
         await Node.Lab.Verb("conf", $"{vmid}", "rootfs", $"thin:vm-{vmid}-disk-0,size=4G");
         await Node.Pct("start", $"{vmid}");
         return await NotesGuest.Create(Node, vmid);
-    }
-
-    internal async Task<NotesGuest> StartVm()
-    {
-        Cluster.NeedContainers();
-        await Node.Lab.Verb("conf", $"{Vm}", "scsi0", $"local:{Vm}/vm-{Vm}-disk-0.qcow2,size=8G");
-        await Node.Lab.Verb("vm", $"{Vm}", "on");
-        await Node.Lab.OnHost("pve1", "qm", "guest", "exec", $"{Vm}", "--", "true");
-        await Node.Server.PatchAgent($"{Vm}", """{"agentless_vm":true,"platform_family":"debian"}""");
-        return await NotesGuest.Create(Node, Vm);
     }
 }

@@ -56,20 +56,6 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
 
     [Fact]
     [Long]
-    public async Task A_VM_is_isolated_on_its_tap_device()
-    {
-        await using var guest = await lab.StartVm();
-        await guest.Offer("lab-notes", "2", $"sleep 2; {NotesGuest.BadMigration}");
-
-        var update = await Node.Ends(Node.Start(guest.Vmid), "rolled-back");
-
-        Assert.Contains("none of their data was lost", ReadMessage(update));
-        Assert.Equal("1 1 1", await guest.ReadVersions());
-        await guest.AssertNothingIsLost();
-    }
-
-    [Fact]
-    [Long]
     public async Task An_update_command_can_download_while_its_application_is_cut_off()
     {
         await using var guest = await lab.StartContainer();

@@ -12,7 +12,6 @@ internal sealed class NotesGuest : IAsyncDisposable
     /// <summary>A postinst that destroys the data, after which no version starts.</summary>
     public const string BadMigration = "systemctl stop notes; echo migrated >/var/lib/notes/words; systemctl start notes || true";
 
-    // It listens on its own addresses only, so that the checks of a VM send nothing from this machine's network.
     private const string Application = """
         use IO::Select; use IO::Socket::IP; $SIG{PIPE} = 'IGNORE';
         open F, '</var/lib/notes/words'; @words = <F>; close F;
@@ -109,11 +108,7 @@ internal sealed class NotesGuest : IAsyncDisposable
     public Task Offer(string package, string version, string postInstall = ":") =>
         Run(Publish, package, version, postInstall, package is "lab-library" ? "Debian" : package);
 
-    public Task<string> Run(string script, params string[] arguments)
-    {
-        string[] command = ["sh", "-ec", script, "sh", .. arguments];
-        return Vmid is IsolationLab.Vm ? node.Lab.InsideVm(Vmid, command) : node.Lab.Inside(Vmid, command);
-    }
+    public Task<string> Run(string script, params string[] arguments) => node.Lab.Inside(Vmid, ["sh", "-ec", script, "sh", .. arguments]);
 
     /// <summary>Returns the installed versions of the library, the notes and the tool.</summary>
     public async Task<string> ReadVersions() => (await Run("dpkg --audit; dpkg-query -Wf '${Version} ' 'lab-*'")).Trim();
