@@ -30,7 +30,10 @@ public sealed class DeliveryTests(SharedPostgres postgres)
             user = "nanny",
             secret = Receivers.Password,
         });
-        await fleet.Put("notifications/rules/problems", new { wait_seconds = 0 });
+
+        // A rule that also selects schedule-ran gets the run's report 30 seconds later, which lists every failure again.
+        string[] kinds = ["patch-failed"];
+        await fleet.Put("notifications/rules/problems", new { wait_seconds = 0, kinds });
         string[] names = [.. Enumerable.Range(0, count).Select(number => $"ct{number:D4}")];
         await fleet.AddCluster(4, [.. names.Select((name, at) => Guest(name, $"wave{at % kills}"))]);
         var tried = new ConcurrentQueue<string>();
