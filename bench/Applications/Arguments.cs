@@ -4,12 +4,11 @@ namespace NannyOrleans.Bench.Applications;
 internal sealed record Arguments
 {
     public static string Usage => $"""
-        Usage: ./nanny bench applications [--cases NAME,...] [--programs DIR] [--against DIR] [--keep DIR] [--downtime]
+        Usage: ./nanny bench applications [--cases NAME,...] [--programs DIR] [--against DIR] [--keep DIR]
 
         Upgrades real applications while clients write to them, and judges the result from outside. All chosen cases share one lab.
         --programs takes the published programs from another artifacts directory. --against first plays the same cases with the
-        programs of a baseline, and compares the two builds. --keep saves the logs. --downtime plays only the good upgrades,
-        each with and without isolation, and compares their outages.
+        programs of a baseline, and compares the two builds. --keep saves the logs.
 
         Cases:
           {string.Join("\n  ", Cases.All.Select(upgrade => upgrade.Name))}
@@ -24,14 +23,11 @@ internal sealed record Arguments
     /// <summary>The directory for the logs; null to discard them.</summary>
     public string? Keep { get; private init; }
 
-    /// <summary>True to measure the extra downtime of an isolation.</summary>
-    public bool MeasuresDowntime { get; private init; }
-
     /// <summary>Returns null for an unknown option or case, and for a directory without programs.</summary>
     public static Arguments? Parse(string[] words)
     {
-        var arguments = new Arguments { MeasuresDowntime = words.Contains("--downtime") };
-        foreach (var pair in words.Where(word => word is not "--downtime").Chunk(2))
+        var arguments = new Arguments();
+        foreach (var pair in words.Chunk(2))
         {
             arguments = pair switch
             {
@@ -47,7 +43,7 @@ internal sealed record Arguments
             }
         }
 
-        return arguments.MeasuresDowntime ? arguments with { Chosen = Cases.AddLiveCopies(arguments.Chosen) } : arguments;
+        return arguments;
     }
 
     private static List<Case>? FindCases(string[] names)
