@@ -3,7 +3,7 @@
 # "default" or "group:NAME". A protection can also be for one machine. If two machines have one name, add "cluster: NAME".
 # The other sections are guest_settings (like protections), accepted_risks (cve, machine, reason, until) and advisories (download).
 # To exclude a machine, add update_policies (machine, policy: report-only or ignored). guest_settings can set minimum_age_days.
-version: 3
+version: 4
 
 groups:
   - name: databases

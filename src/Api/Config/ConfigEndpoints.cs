@@ -35,7 +35,7 @@ internal static class ConfigEndpoints
     }
 
     internal static async Task<Results<Ok<ConfigExport>, ValidationProblem>> Export(
-        [Description("The version of the document's form: 1, which is the default, 2 or 3.")] string? version,
+        [Description("The version of the document's form: 1, which is the default, 2, 3 or 4.")] string? version,
         Requester who, HttpContext http)
     {
         var number = Planning.ReadVersion(version ?? "1");

@@ -33,14 +33,14 @@ internal sealed class FileAge
         new(FileForm.Version3, "schedules", "options.reboot_server"),
         new(FileForm.Version3, "schedules", "options.remove_old_kernels") { OnlyValue = false },
 
-        new(FileForm.Version3, "protections", "block_bad_versions"),
-        new(FileForm.Version3, "schedules", "options.protection.block_bad_versions"),
-        new(FileForm.Version3, "protections", "isolate"),
-        new(FileForm.Version3, "schedules", "options.protection.isolate"),
-        new(FileForm.Version3, "schedules", "options.remove_bad_kernels"),
-        new(FileForm.Version3, "schedules", "options.remove_kernel"),
-        new(FileForm.Version3, "schedules", "options.debian_security"),
-        new(FileForm.Version3, "schedules", "options.accept_newer_versions"),
+        new(FileForm.Version4, "protections", "block_bad_versions"),
+        new(FileForm.Version4, "schedules", "options.protection.block_bad_versions"),
+        new(FileForm.Version4, "protections", "isolate"),
+        new(FileForm.Version4, "schedules", "options.protection.isolate"),
+        new(FileForm.Version4, "schedules", "options.remove_bad_kernels"),
+        new(FileForm.Version4, "schedules", "options.remove_kernel"),
+        new(FileForm.Version4, "schedules", "options.debian_security"),
+        new(FileForm.Version4, "schedules", "options.accept_newer_versions"),
     ];
 
     private readonly FileForm form;
@@ -52,7 +52,8 @@ internal sealed class FileAge
         {
             1 => FileForm.Version1,
             2 => FileForm.Version2,
-            _ => FileForm.Version3,
+            3 => FileForm.Version3,
+            _ => FileForm.Version4,
         };
 
         // Several releases wrote versions 1 and 2, so such a file is as new as the newest setting that it names.
@@ -62,7 +63,7 @@ internal sealed class FileAge
         var actions = (document["schedules"] as JsonArray ?? []).OfType<JsonObject>().Select(schedule => $"{schedule["action"]}");
         PredatesNightlySchedule = form < FileForm.Version2WithPolicies
             && actions.Any(action => action.EndsWith("guests", StringComparison.OrdinalIgnoreCase));
-        PredatesNodeSecurity = form < FileForm.Version3 && actions.Contains("campaign", StringComparer.OrdinalIgnoreCase);
+        PredatesNodeSecurity = form < FileForm.Version4 && actions.Contains("campaign", StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>True for a file that upgrades nodes, but is too old to have the schedule for Debian's fixes.</summary>
@@ -114,4 +115,5 @@ internal enum FileForm
     /// <summary>Release 6d53e13e added settings without raising the version.</summary>
     Version2WithPolicies,
     Version3,
+    Version4,
 }

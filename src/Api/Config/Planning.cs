@@ -12,7 +12,7 @@ namespace NannyOrleans.Api.Config;
 internal sealed class Planning
 {
     /// <summary>The newest version of the document's form. See <see cref="FileEnds"/> and <see cref="FileAge"/>.</summary>
-    public const int Version = 3;
+    public const int Version = 4;
 
     /// <summary>The most entries of one document: more than all sections together may have.</summary>
     public const int MostEntries = 5000;

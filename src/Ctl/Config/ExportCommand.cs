@@ -61,6 +61,11 @@ internal static class ExportCommand
     {
         try
         {
+            return await server.Get<ConfigExport>("api/config?version=4", cancellation);
+        }
+        catch (CtlFailure failure) when (failure.Message.Contains("must be from 1 to 3", StringComparison.Ordinal))
+        {
+            // The server is of release dea34aef.
             return await server.Get<ConfigExport>("api/config?version=3", cancellation);
         }
         catch (CtlFailure failure) when (failure.Message.Contains("must be 1 or 2", StringComparison.Ordinal))

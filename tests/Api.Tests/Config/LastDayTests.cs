@@ -52,7 +52,7 @@ public sealed class LastDayTests(SharedServer shared)
 
     [Fact]
     public async Task A_later_version_is_refused() =>
-        Assert.Equal("/version", Assert.Single((await OwnCluster.PlanOf(shared.Admin, "version: 4")).Problems).Path);
+        Assert.Equal("/version", Assert.Single((await OwnCluster.PlanOf(shared.Admin, "version: 5")).Problems).Path);
 
     private static async Task<string> Export(Caller who, string query) =>
         YamlExport.Of(JsonNode.Parse((await who.Get($"/api/config{query}")).Is(200).Body)!["document"]!.AsObject());

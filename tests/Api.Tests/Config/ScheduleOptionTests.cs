@@ -57,11 +57,11 @@ public sealed class ScheduleOptionTests(SharedServer shared)
         var spec =
             $$"""{"name":"OWN","action":"{{action}}","when":"Sunday 03:00","clusters":["OWN"],"enabled":false,"options":{{options}}}""";
         (await shared.Admin.PostLikeCurl("/api/schedules", cluster.Own(spec))).Is(201);
-        var exported = JsonNode.Parse((await shared.Admin.Get("/api/config?version=3")).Is(200).Body)!["document"]!["schedules"]!;
+        var exported = JsonNode.Parse((await shared.Admin.Get("/api/config?version=4")).Is(200).Body)!["document"]!["schedules"]!;
         var entry = exported.AsArray().Single(schedule => $"{schedule!["name"]}" == cluster.Name)!;
         (await shared.Admin.Send("DELETE", path)).Is(204);
 
-        await cluster.Apply(YamlExport.Of(new() { ["version"] = 3, ["schedules"] = new JsonArray(entry.DeepClone()) }));
+        await cluster.Apply(YamlExport.Of(new() { ["version"] = 4, ["schedules"] = new JsonArray(entry.DeepClone()) }));
 
         var restored = JsonNode.Parse((await shared.Admin.Get(path)).Is(200).Body)!["spec"]!["options"]!;
         Assert.True(JsonNode.DeepEquals(JsonNode.Parse(options), restored), restored.ToJsonString());

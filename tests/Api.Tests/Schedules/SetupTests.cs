@@ -23,7 +23,7 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
 
     public async ValueTask InitializeAsync()
     {
-        await Apply("version: 3");
+        await Apply("version: 4");
 
         // On a Tuesday morning, none of these schedules plans, downloads or runs by itself.
         var now = fleet.Now.UtcDateTime;
@@ -63,7 +63,7 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         var file = string.Join('\n', output.Where(line => !line.StartsWith("Warning: ", StringComparison.Ordinal)));
         var before = await Export();
         Assert.Empty((await Apply(file)).Changes);
-        await Apply("version: 3");
+        await Apply("version: 4");
         await Apply(file);
         Assert.Equal($"{before}", $"{await Export()}");
     }
@@ -194,6 +194,11 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         Assert.Empty((await Apply(Older)).Changes);
 
         await Apply(Older.Replace("version: 2", "version: 3", StringComparison.Ordinal));
+        var keptByVersion3 = (await Export()).ToJsonString();
+        Assert.Equal(
+            ["block_bad_versions", "remove_bad_kernels", "accept_newer_versions", "debian_security"], newer.Where(keptByVersion3.Contains));
+
+        await Apply(Older.Replace("version: 2", "version: 4", StringComparison.Ordinal));
         var pruned = (await Export()).ToJsonString();
         Assert.All(newer, setting => Assert.DoesNotContain(setting, pruned));
     }
@@ -201,7 +206,7 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
     private async Task<string[]> ListOffers() =>
         [.. Read<CoverageView>((await Admin.Get("/api/coverage")).Is(200)).Offers.Select(offer => offer.Name)];
 
-    private async Task<JsonNode> Export() => JsonNode.Parse((await Admin.Get("/api/config?version=3")).Is(200).Body)!["document"]!;
+    private async Task<JsonNode> Export() => JsonNode.Parse((await Admin.Get("/api/config?version=4")).Is(200).Body)!["document"]!;
 
     private async Task<string> Export(string section) => (await Export())[section]!.ToJsonString();
 
