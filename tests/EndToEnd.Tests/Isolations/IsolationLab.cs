@@ -40,6 +40,10 @@ public sealed class IsolationLab : IAsyncLifetime
         var vmid = First + Interlocked.Increment(ref taken) - 1;
         await Node.Lab.Verb("conf", $"{vmid}", "rootfs", $"thin:vm-{vmid}-disk-0,size=4G");
         await Node.Pct("start", $"{vmid}");
+
+        // Until the next inventory, the server still plans with the old storage, which has no snapshots.
+        await Node.Server.Until(
+            () => Node.Server.Get($"/api/agents/{vmid}/repairs"), repairs => (bool)repairs["isolation"]!["isolated"]!, "its new storage");
         return await NotesGuest.Create(Node, vmid);
     }
 
