@@ -104,8 +104,9 @@ internal sealed partial class NetworkFilter : IAsyncDisposable
     // history.
     private static Process StartOwner(Host host, string name, ContainerNetwork network, TimeSpan limit)
     {
+        string[] enter = ["nsenter", $"--net={network.Path}"];
         IReadOnlyList<string> command =
-            ["env", "HOME=/nonexistent", "timeout", "-s", "KILL", $"{(int)limit.TotalSeconds}", "nsenter", $"--net={network.Path}", "nft", "-i"];
+            ["env", "HOME=/nonexistent", "timeout", "-s", "KILL", $"{(int)limit.TotalSeconds}", .. enter, "nft", "-i"];
         if (TransientUnit.Possible(host))
         {
             var unit = new TransientUnit($"nannyagent-{name}", "Isolation of a guest by nannyagent");
