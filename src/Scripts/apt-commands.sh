@@ -105,6 +105,13 @@ for pause in 0.01 0.01 0.02 0.05 0.1 0.1 0.2 0.5 1 1 1 1 1 1 1 1 1 1; do
     sleep "$pause"
 done'
 
+# dpkg skips await_log when it aborts, so apt can still lose that error. A damaged database reports it again when its file lists are read.
+complete_log() {
+    grep -q 'E: Sub-process .*dpkg returned an error code (2)' "$work/log" || return 0
+    query_errors=$(dpkg-query --search /. 2>&1 >/dev/null 3>&-)
+    [ $? -ne 2 ] || printf '%s\n' "$query_errors" | tee -a "$work/log" >&2
+}
+
 # Exclusions are pins in a preferences file of this run alone, never holds: nothing is written to dpkg's selections, so
 # there is nothing to take back after a crash and a person's own hold cannot be lost. Each excluded package is pinned to
 # the version it has, with the highest priority there is; every other version of an excluded name, installed or not,

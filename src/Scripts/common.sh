@@ -198,6 +198,9 @@ check_work_directory() {
 # Says which copies of the database there are.
 backups() { :; }
 
+# Adds the reason to the log of a failed command, where the package manager may have lost it.
+complete_log() { :; }
+
 # Removes what earlier runs have kept, where the disk has become too full for this one.
 free_full_disk() { :; }
 
@@ -498,7 +501,10 @@ fail_if_killed() {
 with_lock() {
     lock_deadline
     while ! logged "$@"; do
-        lock_is_taken || return "$rc"
+        if ! lock_is_taken; then
+            complete_log
+            return "$rc"
+        fi
         wait_for_lock
     done
     return 0

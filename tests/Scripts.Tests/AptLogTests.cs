@@ -31,4 +31,19 @@ public sealed class AptLogTests
         Assert.Contains("the last line", machine.Read("/var/log/apt/term.log"), StringComparison.Ordinal);
         Assert.Equal(exitCode is 1, run.Document.Error?.Message.Contains("the last line", StringComparison.Ordinal) is true);
     }
+
+    [Fact]
+    public async Task A_damaged_database_is_named_when_dpkg_aborts_before_apt_has_read_why()
+    {
+        await using var machine = await DebianMachine.Start();
+        await machine.Install(new Package("talker", "1"));
+        await machine.Publish(new Package("talker", "2"));
+        machine.Write("/var/lib/dpkg/info/talker.list", "/usr");
+        machine.Write("/root/slow-apt", $"trap '' HUP\n{WhileAptIsSlow}");
+        machine.Write("/etc/apt/apt.conf.d/95slow", "DPkg::Options:: \"--pre-invoke=. /root/slow-apt\";\n");
+
+        var error = (await machine.Patch()).Failed("database-damaged").Error!;
+
+        Assert.Contains("files list file for package 'talker' is missing final newline", error.Message, StringComparison.Ordinal);
+    }
 }
