@@ -5,7 +5,6 @@ using Microsoft.Extensions.Time.Testing;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Recurring;
-using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Silo.History;
@@ -51,9 +50,10 @@ public abstract class OperationHistoryTests(TestSilo shared)
             Status = OperationStatus.Succeeded,
             StartedAt = ended.CompletedAt!.Value.AddSeconds(-4321),
         };
-        await History.Add(check, new(string.Empty, string.Empty), Reporter);
+        await using var tables = await shared.NewHistory(); // the shared silo would prune a check of this age
+        await new OperationHistory(tables, tables.Writes(), TimeProvider.System).Add(check, new(string.Empty, string.Empty), Reporter);
 
-        var times = shared.Silo.Services.GetRequiredService<IOperationTimes>();
+        var times = new OperationTimes(tables);
         Assert.Contains((check.Target, 4321), await times.Since(check.CreatedAt, PatchMode.DryRun));
         Assert.DoesNotContain((check.Target, 4321), await times.Since(check.CreatedAt, PatchMode.Apply));
     }
