@@ -204,6 +204,7 @@ observe_system_units() {
     fields=Id,Type,ActiveState,SubState,Result,UnitFileState,TriggeredBy,ConditionResult,ConditionTimestampMonotonic
     fields=$fields,NRestarts,InvocationID,MainPID,RemainAfterExit,Accept,Transient,LoadState,Job,WantedBy,RequiredBy,BoundBy,UpheldBy
     fields=$fields,InactiveExitTimestampMonotonic,InactiveEnterTimestampMonotonic,ActiveExitTimestampMonotonic,ReloadResult
+    fields=$fields,ExecMainExitTimestampMonotonic
     { timeout 60 systemctl show --all -p "$fields" -- "$@" || printf '\nId=unread\n'; } | print_units ''
 }
 
@@ -245,6 +246,7 @@ measure_age() { changed=$(stat -c %Y "$1") && echo $(($(date +%s) - changed)); }
 # print_units PREFIX: reads the output of systemctl show. Units of one connection, login or command come and go, so they are left out.
 # When a start that asks for a password times out, its request is either left behind or removed, and the time of that tells whose it was.
 # A unit that is told to stop passes through "deactivating", so only one that exits by itself leaves "active" and gets "inactive" at once.
+# The process of a stopped unit also exits after the unit has left "active", whereas a crash comes before that.
 print_units() {
     awk -F = -v prefix="$1" -v request_ages="$request_ages" -v removal_age="$(measure_age /run/systemd/ask-password)" "$read_start"'
         function has_asked(  start_age, end_age, ages, i) {
@@ -254,12 +256,14 @@ print_units() {
             for (i = split(request_ages, ages, " "); i > 0; i--) if (ages[i] < start_age + 2 && ages[i] > end_age) return 1
             return removal_age != "" && removal_age < end_age + 2 && removal_age > end_age - 2
         }
-        function list_flags(  flags, started, ended) {
+        function list_flags(  flags, started, ended, left) {
             started = is["InactiveExitTimestampMonotonic"] + 0; ended = is["InactiveEnterTimestampMonotonic"] + 0
             if (is["Job"] + 0) flags = flags " queued"
             if (started) flags = flags " tried"
             if (started && started / 1e6 < booted / 100 + 300) flags = flags " at-boot"
-            if (ended && ended == is["ActiveExitTimestampMonotonic"] + 0) flags = flags " exited"
+            left = is["ActiveExitTimestampMonotonic"] + 0
+            if (ended && ended == left) flags = flags " exited"
+            if (started < left && left < is["ExecMainExitTimestampMonotonic"] + 0) flags = flags " exited-after-stop"
             if (is["WantedBy"] is["RequiredBy"] is["BoundBy"] is["UpheldBy"] != "") flags = flags " wanted"
             if (process_state == "T") flags = flags " suspended"
             if (is["ReloadResult"] != "" && is["ReloadResult"] != "success") flags = flags " reload-failed"

@@ -93,6 +93,20 @@ public sealed class StopRuleTests
     }
 
     [Theory]
+    [InlineData("simple", "exit-code", true)]
+    [InlineData("notify", "timeout", true)]
+    [InlineData("notify", "exit-code", false)]
+    [InlineData("simple", "watchdog", false)]
+    public void A_stop_is_no_crash_even_if_systemd_marks_the_service_as_failed(string type, string result, bool isExcused)
+    {
+        var stopped = Unit("failed", result, type: type, flags: "tried wanted exited-after-stop");
+
+        var outcome = CheckLater(Unit(run: "old"), stopped, "unit shop.service");
+
+        Assert.Equal((1, isExcused), (outcome.Failed.Count, outcome.Doubt is not null));
+    }
+
+    [Theory]
     [InlineData("exited", true)]
     [InlineData(null, true)]
     [InlineData("restarting", false)]

@@ -36,10 +36,11 @@ internal static class UnitReader
         }
 
         var flags = fields.ElementAtOrDefault(13)?.Split(' ') ?? [];
+        var wasStopped = fields[2] is "failed" && flags.Contains("exited-after-stop") && IsFailedStop(type: fields[1], result: fields[4]);
         return new(CheckId.Unit(fields[0]))
         {
             Type = fields[1],
-            State = fields[2],
+            State = wasStopped ? "inactive" : fields[2],
             SubState = fields[3],
             Result = PlainText.Of(fields[4], 40),
             FileState = fields[5],
@@ -59,6 +60,11 @@ internal static class UnitReader
             IsSuspended = flags.Contains("suspended"),
         };
     }
+
+    // systemd marks a service as failed if it has to be killed, or answers a stop with an error code, as Java does with 143. A service of
+    // another type can begin its own stop, with STOPPING=1 or by giving up its D-Bus name, so its error code may be a crash.
+    private static bool IsFailedStop(string type, string result) =>
+        result is "timeout" || (result is ("exit-code" or "signal") && type is ("simple" or "exec" or "idle" or "forking"));
 
     // Null for an incomplete row, and for a container that belongs to a job.
     private static UnitState? ReadContainer(string[] fields, Dictionary<CheckId, UnitState> units)

@@ -151,6 +151,12 @@ internal static class UpdateTable
         {
             Cure = "if systemctl -q is-active postgresql@17-main; then exit 1; fi; systemctl start postgresql@17-main",
         },
+        new("a backup job stops it, and it exits with 143", Reported, """
+            shop '' '$SIG{TERM} = sub { exit 143 }'; await answers 8080; update unrelated 'systemd-run -q --wait systemctl stop shop'
+            """)
+        {
+            Cure = "systemctl -q is-failed shop || exit 1; systemctl start shop",
+        },
         new("data is converted for 40 s", Good, "shop; newer 'sleep 40'"),
         new("data is converted for longer than the wait", Reported, "shop; newer '1 until -e q(/converted)'")
         {
