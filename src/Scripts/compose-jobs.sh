@@ -188,10 +188,9 @@ complete_job() {
         ending="has failed with exit code $job_code."
     fi
     if [ -n "$job_container" ]; then
-        timeout 60 docker logs --tail 40 "$job_container" >"$work/job-log" 2>&1 3>&-
-        cat "$work/job-log" >&2
-        last_lines=$(grep -a . "$work/job-log" | tail -n 5 | cut -c 1-200 | tr '[:cntrl:]' ' ' | sed 's/ *$//')
-        ending="$ending${last_lines:+ Its last lines: $last_lines}"
+        # The message goes into notifications, so it doesn't quote the log, which can contain secrets.
+        timeout 60 docker logs --tail 40 "$job_container" >&2 3>&-
+        ending="$ending The task's output has its log."
     fi
     if [ "$job_state" = failed ] && ! is_required_job; then
         warn "The optional job $name $ending"

@@ -71,15 +71,18 @@ public sealed partial class ComposeTests
     [InlineData("shop:1", "web migrate")]
     [InlineData("tool:1", "migrate")] // the service is not at fault
     [InlineData("tool:current", "web")] // only a hold of the service can keep it from running again
-    public async Task A_failed_job_fails_the_update_with_its_last_lines(string image, string failed)
+    public async Task A_failed_job_fails_the_update_and_its_log_is_only_in_the_output(string image, string failed)
     {
         BeginWithJob(image);
         Write("exit.migrate", "3");
 
-        var document = await Run(Quickly);
+        var result = await Start(Quickly);
 
+        var document = JsonNode.Parse(result.Output)!;
         Assert.Equal("unhealthy broken", $"{Code(document)} {document["effect"]}");
-        Assert.EndsWith("exit code 3. Its last lines: no such column", (string?)document["error"]!["message"]);
+        Assert.Contains("exit code 3.", (string?)document["error"]!["message"]);
+        Assert.DoesNotContain("no such column", result.Output);
+        Assert.Contains("no such column", result.Errors);
         Assert.Equal("up migrate", Starts());
         Assert.Equal(failed, Names(document["failed"]));
     }
