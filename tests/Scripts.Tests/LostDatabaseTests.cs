@@ -69,7 +69,7 @@ public sealed class LostDatabaseTests
     {
         var (before, after) = await ObserveAround("rm data/app.db; mkfifo data/app.db");
 
-        Assert.Throws<FormatException>(() => LostDatabases.Find(before, after, isHealthy: true));
+        Assert.Equal(FailureType.DataUnknown, Assert.Single(LostDatabases.Find(before, after, isHealthy: true)).Failure!.Type);
     }
 
     private static async Task<(FactSheet Before, FactSheet After)> ObserveAround(string update)

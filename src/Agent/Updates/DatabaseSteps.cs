@@ -43,9 +43,11 @@ internal sealed class RecordDatabases : IUpdateStep
     }
 }
 
-/// <summary>Fails an update that has erased a database, so that its restore point is kept.</summary>
+/// <summary>Fails an update that has erased a database or left it unreadable, so that its restore point is kept.</summary>
 internal sealed class CheckDatabases : IUpdateStep
 {
+    private const string Unchecked = "its SQLite databases could not be read, so check that its applications still have their data";
+
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
         var evidence = update.Evidence;
@@ -56,23 +58,55 @@ internal sealed class CheckDatabases : IUpdateStep
             return;
         }
 
-        var before = await update.Journal.Once(RecordDatabases.Step, string.Empty);
-        var after = await update.Journal.Once("databases-after", () => RecordDatabases.TakeFingerprints(update));
+        if (TryParse(await update.Journal.Once(RecordDatabases.Step, string.Empty)) is not { } before)
+        {
+            update.Warn(Unchecked);
+            return;
+        }
+
+        // A busy disk can make one attempt time out.
+        var lost = await FindLost(update, before, "databases-after");
+        if (lost.Any(IsUnread))
+        {
+            var again = await FindLost(update, before, "databases-again");
+            lost = [.. lost.Where(result => !IsUnread(result)).UnionBy(again, result => result.Id)];
+        }
+
+        // A guest that is down keeps its snapshot anyway, and must still count as recovered once its services are back.
+        if (lost.Any(IsUnread))
+        {
+            update.Warn(Unchecked);
+            lost = Array.FindAll(lost, result => !IsUnread(result) || !evidence.LeavesWorse());
+        }
+
+        update.Evidence = UpdateVerdict.WithLostDatabases(evidence, lost.ToProbes());
+
+        // No client has put anything into the empty database, so nothing is left to decide.
+        var isErased = lost.Any(result => !IsUnread(result));
+        if (isErased && evidence.NoRollback is null && update.Isolation is { } isolation && await isolation.HasHeld())
+        {
+            update.Evidence = update.Evidence with { NoRollback = null };
+        }
+    }
+
+    private static bool IsUnread(HealthResult result) => result.Failure?.Type is FailureType.DataUnknown;
+
+    private static async Task<HealthResult[]> FindLost(ProtectedUpdate update, FactSheet before, string step)
+    {
+        var after = TryParse(await update.Journal.Once(step, () => RecordDatabases.TakeFingerprints(update)));
+        var lost = LostDatabases.Find(before, after, isHealthy: !update.Evidence.LeavesWorse());
+        return [.. lost.IntersectBy(RecordDatabases.ListDatabases(update), result => result.Id)];
+    }
+
+    private static FactSheet? TryParse(string output)
+    {
         try
         {
-            var lost = LostDatabases.Find(FactSheet.Parse(before), FactSheet.Parse(after), isHealthy: !evidence.LeavesWorse());
-            var counted = lost.IntersectBy(RecordDatabases.ListDatabases(update), result => result.Id).ToProbes();
-            update.Evidence = UpdateVerdict.WithLostDatabases(evidence, counted);
-
-            // No client has put anything into the empty database, so nothing is left to decide.
-            if (counted.Length > 0 && evidence.NoRollback is null && update.Isolation is { } isolation && await isolation.HasHeld())
-            {
-                update.Evidence = update.Evidence with { NoRollback = null };
-            }
+            return FactSheet.Parse(output);
         }
         catch (FormatException)
         {
-            update.Warn("its SQLite databases could not be read, so check that its applications still have their data");
+            return null;
         }
     }
 }

@@ -62,6 +62,9 @@ public enum FailureType
 
     /// <summary>A database is gone, or was replaced by one without its rows.</summary>
     DataLost,
+
+    /// <summary>Nothing shows that a database still has its rows.</summary>
+    DataUnknown,
 }
 
 /// <summary>Why a health check failed. <see cref="CheckText"/> converts it to and from its released text.</summary>

@@ -82,6 +82,7 @@ public static class CheckText
         (new(FailureType.Off), "it is off"),
         (new(FailureType.RulesLost), "it has lost rules"),
         (new(FailureType.DataLost), "it has lost its data"),
+        (new(FailureType.DataUnknown), "it may have lost its data"),
         (new(FailureType.DnsStatus, Code: CheckFailure.ServerFailure), "status SERVFAIL"),
         (new(FailureType.DnsStatus, Code: CheckFailure.NoSuchName), "status NXDOMAIN"),
         (new(FailureType.DnsStatus, Code: CheckFailure.Refused), "status REFUSED"),
@@ -210,6 +211,7 @@ public static class CheckText
             (CheckType.DefaultRoute or CheckType.Address or CheckType.SecondAddress or CheckType.Route, FailureType.Gone) =>
                 $"the {id} is gone",
             (CheckType.DatabaseFile, FailureType.DataLost) => $"the {id} has lost its data",
+            (CheckType.DatabaseFile, FailureType.DataUnknown) => $"the {id} may have lost its data",
             (CheckType.FirewallChain, FailureType.Gone or FailureType.RulesLost) => $"the {id} has lost rules",
             (CheckType.WebInterface, FailureType.NoAnswer) => "the web interface stopped answering",
             (CheckType.Storage or CheckType.NetworkPort or CheckType.CorosyncLink or CheckType.GuestDevice, FailureType.Gone) =>

@@ -42,7 +42,7 @@ public sealed class FollowUpComparison(ProtectionOrder order)
 
         // The new database fills up and looks healthy, so only the owner can tell that the restore point is no longer needed.
         var lost = inQuestion.Where(id => id.Type is CheckType.DatabaseFile).Except(ignored);
-        findings.AddRange(lost.Select(id => new Finding(id, FailureType.DataLost, Weight.Doubt)));
+        findings.AddRange(lost.Select(id => new Finding(id, FailureType.DataUnknown, Weight.Doubt)));
         if (findings is [] && order.Look!.IsWorse)
         {
             // A service that crashes after a minute also runs for a while after somebody has started it.

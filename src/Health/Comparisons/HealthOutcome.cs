@@ -42,7 +42,7 @@ public sealed record HealthOutcome(IReadOnlyList<HealthResult> Failed, string? D
 
     private static string? FindDoubt(IReadOnlyList<Finding> findings)
     {
-        if (findings.Any(finding => finding.Failure.Type is FailureType.DataLost))
+        if (findings.Any(finding => finding.Failure.Type is FailureType.DataLost or FailureType.DataUnknown))
         {
             return LostDatabases.OwnerDecides;
         }

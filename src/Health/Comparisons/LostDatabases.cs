@@ -16,14 +16,19 @@ public static class LostDatabases
     // A file with fewer rows is more likely a program's own state than somebody's data.
     private const int FewestLostRows = 3;
 
-    /// <summary>Compares two outputs of <c>observe-databases.sh</c>.</summary>
+    /// <summary>Compares two outputs of <c>observe-databases.sh</c>, and lists the databases that are lost or could not be read.</summary>
     /// <param name="before">The output before the update.</param>
-    /// <param name="after">The output after it.</param>
+    /// <param name="after">The output after it; null if the script has failed.</param>
     /// <param name="isHealthy">False while other checks fail, because a stopped container's files can't be seen.</param>
-    /// <exception cref="FormatException">A database is missing, possibly because reading it timed out.</exception>
-    public static HealthResult[] Find(FactSheet before, FactSheet after, bool isHealthy)
+    public static HealthResult[] Find(FactSheet before, FactSheet? after, bool isHealthy)
     {
         var earlier = DatabaseFile.Read(before);
+        if (after is null)
+        {
+            var used = earlier.Where(old => HasLostRows(old, created: []));
+            return [.. used.Select(old => new HealthResult(old.Id, FailureType.DataUnknown)).Distinct()];
+        }
+
         var present = DatabaseFile.Read(after);
         var created = Array.FindAll(present, file => !earlier.Any(file.Continues));
         var running = after.FindNames("@running");
@@ -33,14 +38,10 @@ public static class LostDatabases
             var isReplaced = created.Any(file => file.Id == old.Id);
             var isProgramBack = old.Program is "" || running.Contains(old.Program);
             var shouldBeVisible = isHealthy ? isProgramBack : old.IsNative;
-            if (!isReplaced && shouldBeVisible && after.Find("@timeout").Any())
-            {
-                throw new FormatException("The list of databases is incomplete.");
-            }
-
             if (isReplaced || shouldBeVisible)
             {
-                lost.Add(new(old.Id, FailureType.DataLost));
+                var mayHaveTimedOut = !isReplaced && after.Has("@timeout");
+                lost.Add(new(old.Id, mayHaveTimedOut ? FailureType.DataUnknown : FailureType.DataLost));
             }
         }
 

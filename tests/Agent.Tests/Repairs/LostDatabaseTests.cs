@@ -46,6 +46,33 @@ public sealed class LostDatabaseTests
         Assert.False(Assert.Single((await guest.Read()).Ours()).Kept);
     }
 
+    [Theory]
+    [InlineData("@timeout\tstat\n@running\tapp\n")]
+    [InlineData("@unread\n")]
+    public async Task A_database_that_can_no_longer_be_read_keeps_the_snapshot_too(string output)
+    {
+        await using var host = await StartHost();
+        host.Files.Write("databases-13", output);
+
+        var report = await host.Run(CreateJob(host));
+
+        Assert.Equal((JobCode.ProbeFailed, "13"), (report.Code, host.State.Release));
+        Assert.Contains($"the {Check} may have lost its data", report.Detail);
+        Assert.True(Assert.Single((await host.Storage.Guest.Read()).Ours()).Kept);
+    }
+
+    [Fact]
+    public async Task A_database_that_could_not_be_read_before_the_update_only_causes_a_warning()
+    {
+        await using var host = await StartHost();
+        host.Files.Write("databases-12", "@unread\n");
+
+        var report = await host.Run(CreateJob(host));
+
+        Assert.Null(report.Code);
+        Assert.Contains("SQLite databases could not be read", report.Warning);
+    }
+
     [Fact]
     public async Task An_ignored_database_does_not_count()
     {
