@@ -52,8 +52,10 @@ internal sealed class RepairStep : IUpdateStep
             await tools.KeepSavedVersions();
         }
 
+        var obstacle = await StopsDuringRepair.FindRollbackObstacle(update, result);
         await update.Journal.Once(Ended, string.Empty);
-        update.Evidence = AddResult(update, result);
+        var repaired = AddResult(update, result);
+        update.Evidence = repaired with { NoRollback = repaired.NoRollback ?? obstacle };
     }
 
     private static bool IsWanted(ProtectedUpdate update)

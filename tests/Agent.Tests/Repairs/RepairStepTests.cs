@@ -68,6 +68,25 @@ public sealed class RepairStepTests
         Assert.Contains(reason ?? "Update rolled back", report.Detail);
     }
 
+    [Theory]
+    [InlineData("network.service", false)]
+    [InlineData("dovecot.service", true)] // our own restart has stopped it
+    public async Task A_service_that_its_owner_stops_during_the_repair_prevents_the_rollback(string required, bool isRolledBack)
+    {
+        await using var host = await StartHost();
+        host.Files.Write("stops", $"@stopped\tunit postgresql.service\t5\t5\n@needs\tunit postgresql.service\t{required}\n");
+        var broken = host.Files.Read("units-13");
+        host.Files.Write("units-12", host.Files.Read("units-12") + UpgradeHost.Unit("postgresql"));
+        host.Files.Write("units-13", broken + UpgradeHost.Unit("postgresql"));
+        host.Files.Write("stopped-for-backup", $"{broken}{UpgradeHost.Unit("postgresql", "inactive").TrimEnd()}\ttried wanted\n");
+        host.Files.Write("on-repair", "cp $root/stopped-for-backup $root/units-13");
+
+        var report = await host.Run(CreateJob(host, revert: false) with { RestartServices = new([]) });
+
+        Assert.Equal(isRolledBack, host.Trace.Contains("rollback", StringComparison.Ordinal));
+        Assert.Contains(isRolledBack ? "Update rolled back" : "other than the update has stopped postgresql.service", report.Detail);
+    }
+
     [Fact]
     public async Task A_write_just_before_the_rollback_prevents_it_and_the_services_resume()
     {
