@@ -22,6 +22,25 @@ describe_installed() {
         | awk -F '\t' -v OFS='\t' -v native="$native" "$apt_name"'{ print name, $3, $4 }'
 }
 
+# Debian's version can overtake a vendor's by several releases, which is no stable update. dpkg doesn't record where a package came from,
+# so the maintainer has to tell. A new revision is safe in any case, and a version that apt can't describe counts as taken over.
+list_taken_over() {
+    awk -F '\t' -v OFS='\t' '
+        { old = $2; new = $3; sub(/-[^-]*$/, "", old); sub(/-[^-]*$/, "", new) }
+        $2 != "" && old "" != new "" { print $1, $2, $3 }' "$work/plan" >"$work/new-upstreams" || return 1
+    awk -F '\t' '{ print $1 "=" $2, $1 "=" $3 }' "$work/new-upstreams" | xargs -r apt-cache -c "$work/apt.conf" show 2>/dev/null | awk '
+        part == "records" {
+            if (/^Package:/) { name = $2; maintainer = "" }
+            if (/^Version:/) version = $2
+            if (/^Maintainer:/) maintainer = $0
+            if ($0 == "") maintainers[name, version] = maintainer
+            next
+        }
+        { name = $1; sub(/:.*/, "", name) }
+        maintainers[name, $2] == "" || maintainers[name, $2] != maintainers[name, $3] { print $1 }' \
+        part=records - part=upgrades "$work/new-upstreams"
+}
+
 # find_info NAME: sets info to the start of the paths of dpkg's files about a package.
 find_info() {
     info=/var/lib/dpkg/info/$1

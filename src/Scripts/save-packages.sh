@@ -179,20 +179,24 @@ measure_installation() { echo $((total / 2)); }
 note_package_state() { :; }
 
 describe_changes() {
-    describe_installed >"$work/described" || return 1
+    describe_installed >"$work/described" && list_taken_over >"$work/taken-over" || return 1
     awk -F '\t' -v OFS='\t' -v suffix="$package_suffix" "$is_stable_update"'
         function describe(name, new, is_stable,   file) {
             file = name "_" old[name] suffix; gsub(/[:\/]/, "_", file)
             print name, old[name], new, (source[name] == "" ? name : source[name]), is_stable, file, size[name] + 0
         }
         part == "described" { source[$1] = $2; size[$1] = $3; next }
+        part == "taken-over" { is_taken_over[$1] = 1; next }
         part == "before" { if ($4 == "installed") old[$1] = $3; next }
         part == "plan" && !($1 in old) && !is_stable_update("", $3, $5) { has_unstable_successor = 1 }
         !($1 in old) || seen[$1]++ { next }
-        part == "plan" { describe($1, $3, is_stable_update(old[$1] "", $3, $5) ? 1 : 0); next }
-        { describe($1, "-", !has_unstable_successor) }' part=described "$work/described" part=before "$work/before" \
-        part=plan "$work/plan" part=removals "$work/removals"
+        part == "plan" { describe($1, $3, is_stable_update(old[$1] "", $3, $5) && !($1 in is_taken_over) ? 1 : 0); next }
+        { describe($1, "-", !has_unstable_successor) }' part=described "$work/described" part=taken-over "$work/taken-over" \
+        part=before "$work/before" part=plan "$work/plan" part=removals "$work/removals"
 }
+
+# Prints the packages whose new version comes from other packagers than the installed one.
+list_taken_over() { :; }
 
 # For a family whose repositories don't say whether they are stable: a fix that keeps the upstream version migrates no data.
 is_stable_update='function is_stable_update(old, new, origin) { sub(/-[^-]*$/, "", old); sub(/-[^-]*$/, "", new); return old == new }'

@@ -127,6 +127,19 @@ public sealed class AptRevertTests
     }
 
     [Fact]
+    public async Task Debians_new_version_of_a_vendors_package_is_no_stable_update()
+    {
+        await using var machine = await DebianMachine.Start();
+        await machine.Install(new("own", "1.0-1"), new("vendor", "1.0-1") { Maintainer = "Vendor <packages@example.org>" });
+        await machine.PublishIn(Stable, new("own", "2.0-1"), new("vendor", "2.0-1"));
+        await Update(machine);
+
+        var survey = await RevertRun.Start(machine, RevertRun.Survey);
+
+        Assert.Equal((1, 0), ((int)survey.Find("own")["data"]!["stable"]!, (int)survey.Find("vendor")["data"]!["stable"]!));
+    }
+
+    [Fact]
     [Long]
     public async Task A_database_on_another_machine_is_found_in_the_usual_configuration_formats()
     {

@@ -8,6 +8,9 @@ internal sealed record Package(string Name, string Version)
     /// <summary>Its architecture; <c>all</c> unless said otherwise.</summary>
     public string Architecture { get; init; } = "all";
 
+    /// <summary>Who has packaged it.</summary>
+    public string Maintainer { get; init; } = "Tests <tests@example.org>";
+
     /// <summary>More lines of its control file, such as <c>Depends: x</c>.</summary>
     public string Fields { get; init; } = "";
 
@@ -34,7 +37,7 @@ internal sealed record Package(string Name, string Version)
 
     /// <summary>Its control file.</summary>
     public string Control =>
-        $"Package: {Name}\nVersion: {Version}\nArchitecture: {Architecture}\nMaintainer: Tests <tests@example.org>\n" +
+        $"Package: {Name}\nVersion: {Version}\nArchitecture: {Architecture}\nMaintainer: {Maintainer}\n" +
         (Fields.Length > 0 ? Fields + "\n" : "") + "Description: a package for tests\n";
 
     /// <summary>Builds it into <paramref name="directory"/> and returns the file's path.</summary>
