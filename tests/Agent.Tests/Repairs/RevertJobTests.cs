@@ -61,10 +61,45 @@ public sealed class RevertJobTests
         Assert.Equal(effects, ListEffects(host));
     }
 
-    private static async Task<PatchGuest> CreateJob(UpgradeHost host, RevertOrder order)
+    [Fact]
+    public async Task A_package_is_reverted_and_held_after_its_services_log_was_saved()
+    {
+        await using var host = await UpgradeHost.Start();
+        var job = await CreateJob(host, new(host.Job.Id), """
+            [ $NANNY_STAGE != revert ] || { step revert $NANNY_REVERT; echo 13 >$root/release; }
+            [ $(cat $root/release) = 13 ] && state=reverted || state=updated
+            echo '{"changes":[{"name":"dovecot","old":"1","new":"2","state":"'$state'","changed_data":0,"run_by":["dovecot.service"]}]}'
+            """);
+        host.Files.Write("units-12", UpgradeHost.Unit("dovecot", "failed", run: "new"));
+        host.Files.Write("logs", "unknown setting ssl_cert");
+
+        var report = await host.Run(job);
+
+        Assert.Equal((JobCode.Reverted, "repair dovecot, revert dovecot"), (report.Code, ListEffects(host)));
+        Assert.Equal(["dovecot"], report.Evidence!.Repair!.ListHeldVersions().Keys);
+        Assert.Contains("unknown setting ssl_cert", report.StandardError);
+        Assert.DoesNotContain("ssl_cert", report.Detail);
+    }
+
+    [Fact]
+    public async Task Nothing_is_repaired_after_a_lost_database_even_if_a_service_is_stuck_at_its_start()
+    {
+        await using var host = await UpgradeHost.Start();
+        var job = await CreateJob(host, new(host.Job.Id));
+        var look = job.Protection!.Look! with { Probes = ["unit dovecot.service", "database /srv/app.db"] };
+        host.Files.Write("units-12", UpgradeHost.Unit("dovecot", run: "new") + "@work\t1\t1\t0\tS\tdovecot\n");
+        host.Files.Write("on-probes", @"sed -i /^@clock/d $root/units-12; printf '@clock\t%s\n' $(wc -c <$root/trace) >>$root/units-12");
+
+        var report = await host.Run(job with { Protection = job.Protection with { Look = look } });
+
+        Assert.DoesNotContain("repair", ListEffects(host));
+        Assert.Contains("may have accepted new data", report.Detail);
+    }
+
+    private static async Task<PatchGuest> CreateJob(UpgradeHost host, RevertOrder order, string script = Script)
     {
         host.Storage.Clock.Hurried = true;
-        var job = host.JobOf("apt", Script);
+        var job = host.JobOf("apt", script);
         var checker = new HealthChecker(host.Files.Host, host.Storage.Guest, job.Protection!, host.Storage.Clock, default);
         var before = await checker.CheckBefore();
         var protection = job.Protection! with { Before = before, Look = new(["unit dovecot.service"], IsWorse: false) };

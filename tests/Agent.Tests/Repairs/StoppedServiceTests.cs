@@ -21,6 +21,14 @@ public sealed class StoppedServiceTests
     }
 
     [Fact]
+    public async Task The_repair_of_another_service_waits_while_the_owners_stop_lasts()
+    {
+        var (report, effects) = await Install("libother", hasFailedNeighbour: true);
+
+        Assert.Equal(("snapshot, install", true), (effects, report.Evidence!.Repair!.IsPostponed));
+    }
+
+    [Fact]
     public async Task A_service_that_its_own_package_has_stopped_is_started_and_the_update_stays()
     {
         var (report, effects) = await Install("dovecot-core:amd64");
@@ -64,9 +72,15 @@ public sealed class StoppedServiceTests
         return host;
     }
 
-    private static async Task<(JobReport Report, string Effects)> Install(string package)
+    private static async Task<(JobReport Report, string Effects)> Install(string package, bool hasFailedNeighbour = false)
     {
         await using var host = await StartHost();
+        if (hasFailedNeighbour)
+        {
+            host.Files.Write("units-12", host.Files.Read("units-12") + UpgradeHost.Unit("shop"));
+            host.Files.Write("units-stopped", host.Files.Read("units-stopped") + UpgradeHost.Unit("shop", "failed", run: "new"));
+        }
+
         var job = host.JobOf("apt", $$"""
             echo Unpacking >&2; echo stopped >$root/release; step ${NANNY_STAGE:-install}
             printf '@%s\tunit dovecot.service\t%s\n' stopped $(date +%s) package dovecot-core >$root/stops
