@@ -8,6 +8,7 @@ import hashlib
 import hmac
 import http.client
 import json
+import re
 import struct
 import time
 import weakref
@@ -181,7 +182,7 @@ def read_syncthing(connection):
 def call_minio(connection, method, path, body=None):
     """Signs a request with MinIO's default account, by version 2 of the S3 signature."""
     date = time.strftime("%a, %d %b %Y %H:%M:%S GMT", time.gmtime())
-    signature = hmac.digest(b"minioadmin", f"{method}\n\napplication/json\n{date}\n{path}".encode(), hashlib.sha1)
+    signature = hmac.digest(b"minioadmin", f"{method}\n\napplication/json\n{date}\n{path.partition('?')[0]}".encode(), hashlib.sha1)
     headers = {"Date": date, "Authorization": f"AWS minioadmin:{base64.b64encode(signature).decode()}"}
     return request(connection, method, path, body, headers)
 
@@ -191,7 +192,12 @@ def write_minio(connection, word):
 
 
 def read_minio(connection):
-    return call_minio(connection, "GET", "/words/")
+    """S3 lists at most 1,000 keys at a time."""
+    pages = [call_minio(connection, "GET", "/words/")]
+    while "<IsTruncated>true" in pages[-1]:
+        last_key = re.findall("<Key>(.*?)</Key>", pages[-1])[-1]
+        pages.append(call_minio(connection, "GET", f"/words/?marker={last_key}"))
+    return "".join(pages)
 
 
 def call_redis(connection, command):
