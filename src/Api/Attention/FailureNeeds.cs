@@ -59,8 +59,14 @@ internal static class FailureNeeds
             return row;
         }
 
-        // The hold of a rollback has the id of its task.
-        var held = holds.Where(hold => !hold.Expired && hold.Id == operation).SelectMany(hold => hold.PackageNames).ToArray();
+        // A hold has the ID of its task. A late revert is a task of its own, while the machine's failure names the update.
+        var own = holds.Where(hold => hold.Id == operation).ToArray();
+        if (own.Length is 0 && failure.Code is JobCode.Reverted)
+        {
+            own = [.. holds.Where(hold => hold.UpdateReverted && hold.AgentId == machine)];
+        }
+
+        var held = own.Where(hold => !hold.Expired).SelectMany(hold => hold.PackageNames).ToArray();
         if (held is [])
         {
             return row with { Detail = "No package is held because of it.", Help = why };

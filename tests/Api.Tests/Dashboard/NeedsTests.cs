@@ -96,6 +96,15 @@ public sealed class NeedsTests
     }
 
     [Fact]
+    public void The_hold_of_a_late_revert_is_counted_although_it_belongs_to_another_task()
+    {
+        ExceptionView hold = new("revert", Shop.Id, ["nginx"], null, null, false, "admin", Sunday) { UpdateReverted = true };
+        var facts = new NeedFacts { Failed = [Failing(new(JobCode.Reverted, Undone))], Machines = [Shop], Holds = [hold] };
+
+        Assert.Equal("1 package held.", Assert.Single(Needs.Of(facts)).Detail);
+    }
+
+    [Fact]
     public void A_refused_update_names_its_cause_once_and_leads_to_the_choices()
     {
         var failure = new Refusal(JobCode.NoProtection, "rootfs is on local, which cannot take snapshots");
