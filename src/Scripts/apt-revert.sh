@@ -211,7 +211,11 @@ install_saved_packages() {
         while choose_packages_that_traded_files; do choose_matching_packages; done
         refuse_one_way_changes
         set_new_conffiles_aside
-        install_chosen_packages || { result=100 && undo_failed_revert; }
+        if ! install_chosen_packages; then
+            result=100
+            cat "$work/begun" >>"$work/chosen"
+            undo_failed_revert 'Run "apt-get -f install".'
+        fi
     elif dpkg_is_unsettled; then
         finish_interrupted_dpkg || result=100
     fi
@@ -261,29 +265,9 @@ refuse_one_way_changes() {
     done <"$work/chosen"
 }
 
-# Installs the update's versions again, because a mixture runs neither version and blocks all later updates. It keeps the revert's log.
-undo_failed_revert() {
-    cp "$work/log" "$work/revert-log"
-    cat "$work/begun" >>"$work/chosen"
-    if installed >"$work/after" && is_half_reverted; then
-        : >"$work/reverted"
-        put_conffiles_back
-        aftermath='The revert failed, so the new versions were installed again. '
-        install_new_versions || aftermath='The revert failed, and so did installing the new versions again. Run "apt-get -f install". '
-    fi
-    cp "$work/revert-log" "$work/log"
-}
-
-# False if nothing has changed. Also false if all have their old versions and the new ones had failed to install, which is no better.
-is_half_reverted() {
-    awk -F '\t' '
-        FILENAME == ARGV[1] { if ($4 != "config-files") status[$1, $3] = $4; next }
-        { if (($1, $2) in status) has_old = 1; else has_new = 1 }
-        $8 == "broken" { was_broken = 1 }
-        END { exit !(has_old && (has_new || !was_broken)) }' "$work/after" "$work/chosen"
-}
-
 install_new_versions() {
+    : >"$work/reverted"
+    put_conffiles_back
     cp "$work/online.conf" "$work/apt.conf"
     no_removal=--no-remove
     ! cut -f 3 "$work/chosen" | grep -qx -- - || no_removal=

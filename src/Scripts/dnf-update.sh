@@ -412,6 +412,16 @@ download_plan() {
     take_from_cache "$cache"
 }
 
+# For undo_failed_revert, which judges the result by the versions. Unlike "install", "upgrade" never marks a package as wanted by the user.
+# The architecture, which only some of our names include, belongs after the version.
+install_new_versions() {
+    new_versions=$(list_new_versions | awk '{ sub("[.]" $2 "$", "", $1); print $1 "-" $3 "." $2 }')
+    [ -n "$new_versions" ] || return 1
+    [ "$kind" = yum ] || set -- --setopt=install_weak_deps=0
+    # shellcheck disable=SC2086 # names without blanks
+    with_lock wait planned_manager -y "$@" upgrade $new_versions || :
+}
+
 # download_originals DIRECTORY: for rpm-revert.sh. dnf 4 needs a plugin to download, but not to prepare a reinstallation.
 download_originals() {
     # shellcheck disable=SC2046 # names without blanks

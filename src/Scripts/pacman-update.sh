@@ -304,7 +304,20 @@ fetch_originals() {
     done
 }
 
-install_saved_packages() { [ ! -s "$work/chosen" ] || with_chosen_files with_lock wait pacman --noconfirm -U; }
+install_saved_packages() {
+    [ -s "$work/chosen" ] || return 0
+    with_chosen_files with_lock wait pacman --noconfirm -U && return 0
+    undo_failed_revert
+    return 1
+}
+
+# For undo_failed_revert. The package lists are still those of the update, unless the owner has refreshed them.
+install_new_versions() {
+    new_versions=$(list_new_versions | awk '{ print $1 "=" $3 }')
+    settle_lock
+    # shellcheck disable=SC2086 # names without blanks
+    [ -n "$new_versions" ] && with_lock wait pacman --noconfirm -S $new_versions
+}
 
 take_lists() {
     # shellcheck disable=SC2034 # for fail

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2016,SC2034,SC2154 # awk's own text; common.sh and the package manager's part set and ask for variables
-# Reverts packages of an update to the versions that save-packages.sh has kept. It needs no network, and leaves all data alone.
+# Reverts packages of an update to the versions that save-packages.sh has kept. It leaves all data alone, and only needs the
+# network to install the new versions again after a failure.
 #
 #   NANNY_UPDATE=ID        the update
 #   NANNY_STAGE=survey     only reports. With NANNY_SAVE_DAYS, the copies are kept for that long from now
@@ -84,6 +85,37 @@ choose_mentioned_packages() {
 with_chosen_files() {
     # shellcheck disable=SC2046 # paths without blanks
     "$@" $(awk -F '\t' -v directory="$record/packages" '{ print directory "/" $6 }' "$work/chosen")
+}
+
+# undo_failed_revert [ADVICE]: installs the update's versions again with the family's install_new_versions, because a mixture runs neither
+# version and can block all later updates. ADVICE is for the owner if that fails too. It keeps the revert's log.
+undo_failed_revert() {
+    cp "$work/log" "$work/revert-log"
+    if installed >"$work/after" && is_half_reverted; then
+        aftermath='The revert failed, so the new versions were installed again. '
+        if ! install_new_versions || ! installed >"$work/after" || is_half_reverted; then
+            aftermath="The revert failed, and so did installing the new versions again. ${1:-Install the pending updates.} "
+        fi
+    fi
+    cp "$work/revert-log" "$work/log"
+}
+
+# False if nothing has changed. Also false if all have their old versions and the new ones had failed to install, which is no better.
+is_half_reverted() {
+    awk -F '\t' '
+        FILENAME == ARGV[1] { if ($4 != "config-files") status[$1, $3] = $4; next }
+        { if (($1, $2) in status) has_old = 1; else if ($3 == "-" || (($1, $3) in status)) has_new = 1; else is_missing = 1 }
+        $8 == "broken" { was_broken = 1 }
+        END { exit !(is_missing || (has_old && (has_new || !was_broken))) }' "$work/after" "$work/chosen"
+}
+
+# Prints "NAME ARCHITECTURE NEW-VERSION" for each chosen package that has its old version or none by now, unless the update had removed it.
+list_new_versions() {
+    awk -F '\t' '
+        part == "before" { architecture[$1] = $2; next }
+        part == "after" { has[$1, $3] = 1; next }
+        $3 != "-" && ((($1, $2) in has) || !(($1, $3) in has)) { print $1, architecture[$1], $3 }' \
+        part=before "$work/before" part=after "$work/after" part=chosen "$work/chosen"
 }
 
 list_failed_services() { printf '%s\n' "${NANNY_FAILED_SERVICES:-}" | tr , '\n' | grep .; }

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2034,SC2154 # the other parts set and ask for variables
 # Saving and reverting packages with rpm, for dnf and zypper. An rpm can't be rebuilt, so the repository must still have the old version.
-# The family has download_originals DIRECTORY, which downloads the packages in the file to-save.
+# The family has install_new_versions, and download_originals DIRECTORY, which downloads the packages in the file to-save.
 
 package_suffix=.rpm
 
@@ -39,5 +39,15 @@ install_saved_packages() {
     until with_chosen_files logged ask rpm -U --oldpackage --replacepkgs --test; do
         choose_mentioned_packages "$work/log" || fail_because not-revertible
     done
-    with_chosen_files logged wait rpm -Uv --oldpackage --replacepkgs
+    with_chosen_files logged wait rpm -Uv --oldpackage --replacepkgs && return 0
+    cp "$work/log" "$work/revert-log"
+    if installed >"$work/after" && are_all_reverted; then
+        warn 'The previous versions are installed, but rpm has reported an error, probably from one of their scripts.'
+        return 0
+    fi
+    cp "$work/revert-log" "$work/log"
+    undo_failed_revert
+    return 1
 }
+
+are_all_reverted() { ! list_states "$work/after" | among "$work/chosen" - | cut -f 8 | grep -qvx reverted; }

@@ -63,6 +63,16 @@ installed() { rpm_installed; }
 
 list_packages() { rpm_list; }
 
+# For undo_failed_revert, which judges the result by the versions. zypper would mark these packages as wanted by the user.
+install_new_versions() {
+    new_versions=$(list_new_versions | awk '{ print $1 "=" $3 }')
+    [ -n "$new_versions" ] && write_locks || return 1
+    cp /var/lib/zypp/AutoInstalled "$work/automatic" 2>/dev/null
+    # shellcheck disable=SC2086 # names without blanks
+    with_lock wait planned_zypper "$work/theirs" install --no-recommends --no-force-resolution --auto-agree-with-licenses $new_versions
+    [ ! -s "$work/automatic" ] || cp "$work/automatic" /var/lib/zypp/AutoInstalled
+}
+
 # download_originals DIRECTORY: for rpm-revert.sh.
 download_originals() {
     # shellcheck disable=SC2046 # names without blanks

@@ -19,6 +19,64 @@ public sealed class FamilyRevertTests(FamilyLab lab)
         done
         """;
 
+    // The repository has the installed versions of these two. The old lab-tls refuses to be installed over a newer version.
+    private const string InstallOneThatRefuses = """
+        cd /tmp
+        install() {
+            printf '%s\n' "Name: $1" "Version: $2" 'Release: 1' 'Summary: s' 'License: none' 'BuildArch: noarch' \
+                %description d %pre "$3" %files >s
+            rpmbuild --quiet -bb --define '_rpmdir /srv/repo' s && rpm -U /srv/repo/noarch/$1-$2-1.noarch.rpm
+        }
+        install lab-db 8.0.33 : && install lab-tls 3.0.5 '! grep -qs 3.0.13 /usr/share/lab-tls/version' \
+            && rm -r /srv/repo/repodata && createrepo_c -q /srv/repo
+        """;
+
+    // pacman ignores a script that fails, so this one kills it, as a lack of memory could.
+    private const string KillPacmanHalfway = """
+        cd /tmp; printf 'pkgname = lab-tls\npkgver = 3.0.2-1\narch = any\n' >.PKGINFO
+        echo 'post_upgrade() { kill -KILL $PPID; }' >.INSTALL
+        tar -czf /var/cache/pacman/pkg/lab-tls-3.0.2-1-any.pkg.tar.gz .PKGINFO .INSTALL
+        """;
+
+    [Theory]
+    [Long]
+    [InlineData("dnf", "! dnf -q repoquery --userinstalled | grep lab-db")]
+    [InlineData("zypper", "grep -x lab-db /var/lib/zypp/AutoInstalled")]
+    [InlineData("pacman", "pacman -Qd lab-db")]
+    public async Task A_revert_that_fails_halfway_ends_on_the_new_versions(string family, string isStillDependency)
+    {
+        var container = await lab.Container(family);
+        await container.Run(family is "pacman" ? $"{FillCache}\n{KillPacmanHalfway}" : InstallOneThatRefuses);
+        (await container.PatchAfter($"export {RevertRun.Saving}")).Succeeded();
+        await (family is "zypper" ? container.Run("echo lab-db >/var/lib/zypp/AutoInstalled") : container.Mark("lab-db", true));
+        var updated = await container.Versions();
+
+        await using var running = container.StartPatchAfter($"export {RevertRun.Reverting("lab-db,lab-tls")}");
+        var revert = await running.End();
+
+        Assert.True(revert.Output.Contains("the new versions were installed again", StringComparison.Ordinal), $"{revert}");
+        Assert.NotEqual(0, revert.ExitCode);
+        Assert.Equal(updated, await container.Versions());
+        await container.Run(isStillDependency);
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_complete_revert_stays_although_rpm_reports_an_error()
+    {
+        var container = await lab.Container("dnf");
+        await container.Run(InstallFromRepository);
+        (await container.PatchAfter($"export {RevertRun.Saving}")).Succeeded();
+        await container.Run("""
+            printf '#!/bin/sh\n/usr/bin/rpm "$@" && [ "$1" != -Uv ]\n' >/usr/local/bin/rpm; chmod 755 /usr/local/bin/rpm
+            """);
+
+        var revert = await Revert(container, "lab-tls");
+
+        Assert.Contains("lab-tls reverted", revert.States, StringComparison.Ordinal);
+        Assert.Contains("rpm has reported an error", revert.Result.Output + revert.Result.Errors);
+    }
+
     [Theory]
     [Long]
     [InlineData("dnf")]
@@ -52,7 +110,7 @@ public sealed class FamilyRevertTests(FamilyLab lab)
 
     private static async Task<RevertRun> Revert(FamilyContainer container, string package)
     {
-        await using var revert = container.StartPatchAfter($"mount -t tmpfs none /srv; export {RevertRun.Reverting(package)}");
+        await using var revert = container.StartPatchAfter($"mount -t tmpfs -o size=1m none /srv; export {RevertRun.Reverting(package)}");
         return new(await revert.End());
     }
 }
