@@ -71,6 +71,24 @@ public sealed class CampaignHarmTests
         Assert.Contains("pve-manager", $"{check["packages_held"]}", StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_service_that_keeps_running_after_a_failed_reload_halts_before_the_reboot()
+    {
+        const string Hook = """
+            mkdir /var/lib/lab-faults
+            echo 'DPkg::Post-Invoke { "touch /var/lib/lab-faults/pvestatd.reload"; };' >/etc/apt/apt.conf.d/99fault
+            """;
+        Cluster.NeedContainers();
+        await using var lab = await CampaignLab.Up(Three, Plan, containers: 1);
+        await lab.Lab.InHost("pve1", Hook);
+        var boots = await lab.Boots();
+
+        var halted = await AssertHasHalted(lab, await lab.Start(CreateOrder()));
+
+        Assert.Contains("reload", $"{halted["reason"]}", StringComparison.Ordinal);
+        Assert.Equal(boots, await lab.Boots());
+    }
+
     private static JsonObject CreateOrder() => new()
     {
         ["mode"] = "apply",

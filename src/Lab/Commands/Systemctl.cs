@@ -38,10 +38,11 @@ internal sealed class Systemctl(LabHost host)
         }
     }
 
-    // A file in the host's /var/lib/lab-faults breaks a service: NAME always, and NAME@KERNEL only under that kernel.
-    private bool HasFailed(string name) =>
-        File.Exists($"{host.Directory.Host(host.Name)}/var/lib/lab-faults/{name}")
-        || File.Exists($"{host.Directory.Host(host.Name)}/var/lib/lab-faults/{name}@{Kernel}");
+    // A file in the host's /var/lib/lab-faults breaks a service: NAME always, NAME@KERNEL only under that kernel, and NAME.reload only
+    // its last reload.
+    private bool HasFault(string file) => File.Exists($"{host.Directory.Host(host.Name)}/var/lib/lab-faults/{file}");
+
+    private bool HasFailed(string name) => HasFault(name) || HasFault($"{name}@{Kernel}");
 
     private string Kernel => File.ReadAllText($"{host.Directory.Host(host.Name)}/proc/sys/kernel/osrelease").Trim();
 
@@ -51,8 +52,9 @@ internal sealed class Systemctl(LabHost host)
             : IsActive(name) ? "active\nSubState=running\nResult=success"
             : "inactive\nSubState=dead\nResult=success";
         var invocation = HasFailed(name) ? "0badc0de" : host.State.BootId[..8];
+        var reloadResult = HasFault($"{name}.reload") ? "exit-code" : "success";
         return $"Id={name}.service\nType=simple\nActiveState={state}\nUnitFileState=enabled\nLoadState=loaded\nNRestarts=0\nMainPID=0\n"
-            + $"InvocationID={invocation}\n\n";
+            + $"InvocationID={invocation}\nReloadResult={reloadResult}\n\n";
     }
 
     private bool IsActive(string unit)

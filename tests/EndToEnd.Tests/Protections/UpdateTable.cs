@@ -231,6 +231,12 @@ internal static class UpdateTable
             real postgresql 5432; await pg_isready -q
             update access 'sed -i "1i host all all all reject" /etc/postgresql/17/main/pg_hba.conf; systemctl restart postgresql@17-main'
             """),
+
+        // Its accounts are for "localhost", which 127.0.0.1 no longer matches.
+        new("MariaDB refuses all clients", Reported, """
+            DEBIAN_FRONTEND=noninteractive apt-get -qy install /srv/mariadb/*.deb >/dev/null; real mariadb 3306
+            update tuning 'printf "[mysqld]\nskip-name-resolve\n" >/etc/mysql/conf.d/x.cnf; systemctl restart mariadb'
+            """),
         new("ssh gets a broken configuration", RolledBack,
             "await answers 22; ship hardening /etc/ssh/sshd_config.d/x.conf x 'systemctl restart ssh; :'")
         {
