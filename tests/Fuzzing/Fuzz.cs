@@ -4,9 +4,8 @@ using CsCheck;
 namespace NannyOrleans.Tests.Fuzzing;
 
 /// <summary>
-/// Input that nobody meant: two thousand cases for each thing that reads it, or two seconds where a server does, or <c>NANNY_FUZZ_SECONDS</c>
-/// (<c>./nanny bench fuzz</c>).
-/// A case that fails says its seed; <c>CsCheck_Seed=THAT</c> runs it again.
+/// Damaged input: 2,000 cases for each reader, or 300 where a server reads them. <c>./nanny bench fuzz</c> instead draws fresh cases for
+/// <c>NANNY_FUZZ_SECONDS</c>. A fresh case that fails prints its seed, and <c>CsCheck_Seed=THAT</c> runs it again.
 /// </summary>
 internal static class Fuzz
 {
@@ -44,7 +43,7 @@ internal static class Fuzz
     public static void Hold<T>(this Gen<T> cases, string what, Func<T, bool> law)
     {
         var count = 0L;
-        cases.Sample(
+        cases.Repeatable().Sample(
             one =>
             {
                 Interlocked.Increment(ref count);
@@ -59,13 +58,14 @@ internal static class Fuzz
     public static async Task Hold<T>(this Gen<T> cases, string what, Func<T, Task> law)
     {
         var count = 0L;
-        await cases.SampleAsync(
+        await cases.Repeatable().SampleAsync(
             async one =>
             {
                 count++;
                 await law(one);
             },
-            time: Asked ?? 2,
+            iter: 300,
+            time: Asked ?? -1,
             threads: 1);
         Tell(what, count);
     }

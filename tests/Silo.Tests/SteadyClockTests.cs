@@ -34,7 +34,7 @@ public sealed class SteadyClockTests
     }
 
     [Fact]
-    public void It_never_goes_back() => Gen.Select(Gen.Int[0, 100_000], Gen.Int[-100_000, 100_000]).Array.Sample(steps =>
+    public void It_never_goes_back() => Gen.Select(Gen.Int[0, 100_000], Gen.Int[-100_000, 100_000]).Array.Repeatable().Sample(steps =>
     {
         var clock = Clock();
         var last = clock.GetUtcNow();

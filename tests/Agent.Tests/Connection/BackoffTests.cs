@@ -6,7 +6,7 @@ namespace NannyOrleans.Agent.Tests.Connection;
 public sealed class BackoffTests
 {
     [Fact]
-    public void Waits_are_never_short_and_never_long() => Gen.Select(Gen.Int[1, int.MaxValue], Gen.Double[0, 1]).Sample((failures, chance) =>
+    public void Waits_are_never_short_and_never_long() => Gen.Select(Gen.Int[1, int.MaxValue], Gen.Double[0, 1]).Repeatable().Sample((failures, chance) =>
         Backoff.After(failures, chance) is var wait && wait >= Backoff.Least && wait <= Backoff.Most);
 
     [Theory]

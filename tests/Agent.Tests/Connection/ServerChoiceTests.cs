@@ -57,27 +57,28 @@ public sealed class ServerChoiceTests
     }
 
     [Fact] // the property that keeps one dead server from holding anybody up
-    public void Every_server_is_tried_within_one_round() => Gen.Select(Gen.Int[1, 7], Attempt.Array[1, 60]).Sample((servers, attempts) =>
-    {
-        var (choice, now, tried) = (ServerChoice.Begin(servers), TimeSpan.Zero, new List<int>());
-        foreach (var (took, chance, lasted) in attempts)
+    public void Every_server_is_tried_within_one_round() =>
+        Gen.Select(Gen.Int[1, 7], Attempt.Array[1, 60]).Repeatable().Sample((servers, attempts) =>
         {
-            choice = choice.At(now);
-            tried.Add(choice.Current);
-            now += took;
-            (choice, var wait) = choice.Ended(lasted, null, now, chance);
-            now += wait;
-        }
+            var (choice, now, tried) = (ServerChoice.Begin(servers), TimeSpan.Zero, new List<int>());
+            foreach (var (took, chance, lasted) in attempts)
+            {
+                choice = choice.At(now);
+                tried.Add(choice.Current);
+                now += took;
+                (choice, var wait) = choice.Ended(lasted, null, now, chance);
+                now += wait;
+            }
 
-        for (var from = 0; from + servers <= tried.Count; from++)
-        {
-            Assert.Equal(servers, tried.Skip(from).Take(servers).Distinct().Count());
-        }
-    });
+            for (var from = 0; from + servers <= tried.Count; from++)
+            {
+                Assert.Equal(servers, tried.Skip(from).Take(servers).Distinct().Count());
+            }
+        });
 
     [Fact]
     public void Waits_are_never_short_and_never_long_whatever_servers_ask_for() =>
-        Gen.Select(Gen.Int[1, 7], Gen.Select(Attempt, Gen.Int[-10, 100_000]).Array[1, 60]).Sample((servers, attempts) =>
+        Gen.Select(Gen.Int[1, 7], Gen.Select(Attempt, Gen.Int[-10, 100_000]).Array[1, 60]).Repeatable().Sample((servers, attempts) =>
         {
             var (choice, now) = (ServerChoice.Begin(servers), TimeSpan.Zero);
             foreach (var ((took, chance, lasted), asked) in attempts)
@@ -91,7 +92,7 @@ public sealed class ServerChoiceTests
 
     [Fact]
     public void A_server_that_asks_to_be_left_alone_is_left_alone_for_as_long() =>
-        Gen.Select(Gen.Int[2, 5], Gen.Int[1, 60], Attempt.Array[1, 60]).Sample((servers, asked, attempts) =>
+        Gen.Select(Gen.Int[2, 5], Gen.Int[1, 60], Attempt.Array[1, 60]).Repeatable().Sample((servers, asked, attempts) =>
         {
             var until = TimeSpan.FromSeconds(asked);
             var (choice, now) = (ServerChoice.Begin(servers).Rested(1, until, TimeSpan.Zero), TimeSpan.Zero);
@@ -107,7 +108,7 @@ public sealed class ServerChoiceTests
         });
 
     [Fact]
-    public void An_outage_of_a_minute_is_neither_a_storm_nor_slept_through() => Gen.Select(Gen.Int[1, 4], Gen.Double[0, 1].Array[400]).Sample((servers, chances) =>
+    public void An_outage_of_a_minute_is_neither_a_storm_nor_slept_through() => Gen.Select(Gen.Int[1, 4], Gen.Double[0, 1].Array[400]).Repeatable().Sample((servers, chances) =>
     {
         var (choice, now, attempts) = (ServerChoice.Begin(servers), TimeSpan.Zero, 0);
         for (; now < TimeSpan.FromSeconds(60); attempts++)

@@ -129,7 +129,7 @@ public sealed class HostFactsTests : IDisposable
     }
 
     [Fact]
-    public void The_order_of_versions_is_one() => Gen.Select(Version, Version, Version).Sample((a, b, c) =>
+    public void The_order_of_versions_is_one() => Gen.Select(Version, Version, Version).Repeatable().Sample((a, b, c) =>
     {
         var order = DebianVersion.Order;
         return order.Compare(a, a) is 0

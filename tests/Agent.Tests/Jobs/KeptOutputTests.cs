@@ -24,7 +24,7 @@ public sealed class KeptOutputTests : IDisposable
     }
 
     [Fact]
-    public void Every_byte_is_kept_or_counted() => Gen.Select(Gen.String, Gen.Int[8, 64]).Sample((text, limit) =>
+    public void Every_byte_is_kept_or_counted() => Gen.Select(Gen.String, Gen.Int[8, 64]).Repeatable().Sample((text, limit) =>
     {
         var bytes = Encoding.UTF8.GetBytes(text); // lone surrogates become U+FFFD here already
         File.WriteAllBytes(path, bytes);

@@ -91,5 +91,5 @@ public sealed class MachineIdentityTests : IDisposable
 
     [Fact]
     public void Any_host_name_becomes_a_node_name() =>
-        Gen.String.Sample(hostname => Assert.True(NodeName.TryParse(MachineIdentity.NodeOf(hostname + new string('x', hostname.Length % 90)).Value, null, out _)));
+        Gen.String.Repeatable().Sample(hostname => Assert.True(NodeName.TryParse(MachineIdentity.NodeOf(hostname + new string('x', hostname.Length % 90)).Value, null, out _)));
 }

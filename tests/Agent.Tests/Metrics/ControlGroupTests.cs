@@ -87,7 +87,7 @@ public sealed class ControlGroupTests : IDisposable
         Assert.Equal((expected, expected), new BlockDevices(host.Host).Sum(System.Text.Encoding.ASCII.GetBytes(text), unified));
 
     [Fact]
-    public void Any_bytes_are_survived() => Some.Garbage.Sample(bytes =>
+    public void Any_bytes_are_survived() => Some.Garbage.Repeatable().Sample(bytes =>
     {
         foreach (var unified in (bool[])[true, false])
         {

@@ -54,7 +54,7 @@ public sealed class CounterTests
 
     [Fact]
     public void No_row_of_figures_makes_a_rate_below_zero_or_no_number() =>
-        Gen.Select(Gen.Long[0, long.MaxValue], Gen.Double[0, 100]).Array[1, 20].Sample(steps =>
+        Gen.Select(Gen.Long[0, long.MaxValue], Gen.Double[0, 100]).Array[1, 20].Repeatable().Sample(steps =>
         {
             var counter = default(Counter);
             foreach (var (figure, seconds) in steps)

@@ -238,7 +238,7 @@ public sealed class MetricsSamplerTests : IDisposable
     }
 
     [Fact]
-    public void Whatever_the_files_hold_a_sample_is_sound() => Gen.Select(Gen.Int[0, Files.Length - 1], Some.Garbage).Array[1, 6].Sample(changes =>
+    public void Whatever_the_files_hold_a_sample_is_sound() => Gen.Select(Gen.Int[0, Files.Length - 1], Some.Garbage).Array[1, 6].Repeatable().Sample(changes =>
     {
         using var broken = new MeasuredHost();
         broken.RunningContainer(100);

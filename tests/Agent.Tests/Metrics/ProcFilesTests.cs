@@ -139,7 +139,7 @@ public sealed class ProcFilesTests
     public void A_link_to_a_guest_says_which(string name, int? vmid) => Assert.Equal(vmid, NetworkMeter.VmidOf(Encoding.ASCII.GetBytes(name)));
 
     [Fact]
-    public void Any_bytes_are_survived_by_all_of_them() => Some.Garbage.Sample(bytes =>
+    public void Any_bytes_are_survived_by_all_of_them() => Some.Garbage.Repeatable().Sample(bytes =>
     {
         ProcFiles.Load(bytes);
         ProcFiles.StartTime(bytes);

@@ -11,7 +11,6 @@ using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
-using NannyOrleans.Tests.Fuzzing;
 
 namespace NannyOrleans.Agent.Tests.Proxmox;
 
@@ -145,7 +144,7 @@ public sealed class HostileTextTests
         var guests = new InventoryCollector(
             host.Host, Node, new BoundedReads(Eventually.Limit), new([new("https://x")], null, TimeSpan.FromSeconds(60), TimeSpan.FromSeconds(30)), "0", TimeProvider.System);
         var whole = host.Read("etc/pve/.vmlist");
-        await Gen.Select(Fuzz.Damaged(whole), Fuzz.Damaged(Texts["conf"]), Fuzz.Damaged(Texts["ha"]), Fuzz.Damaged(host.Read("proc/net/unix"))).SampleAsync(async (list, conf, ha, sockets) =>
+        await Gen.Select(Fuzz.Damaged(whole), Fuzz.Damaged(Texts["conf"]), Fuzz.Damaged(Texts["ha"]), Fuzz.Damaged(host.Read("proc/net/unix"))).Repeatable().SampleAsync(async (list, conf, ha, sockets) =>
         {
             foreach (var (path, text) in new[] { ("/etc/pve/.vmlist", list), ("/etc/pve/nodes/pve1/lxc/101.conf", conf), ("/etc/pve/ha/manager_status", ha), ("/proc/net/unix", sockets) })
             {

@@ -53,7 +53,7 @@ public sealed class OsReleaseFileTests
     public void Another_file_is_not_guessed_from(string text) => Assert.Null(OsReleaseFile.Parse(text));
 
     [Fact]
-    public void Reads_back_every_quoted_value() => Gen.String[Gen.Char[' ', '~']].Sample(value =>
+    public void Reads_back_every_quoted_value() => Gen.String[Gen.Char[' ', '~']].Repeatable().Sample(value =>
     {
         var quoted = string.Concat(value.Select(c => c is '"' or '\\' or '$' or '`' ? $"\\{c}" : c.ToString()));
         return value.Length > 400 || OsReleaseFile.Parse($"NAME=\"{quoted}\"\nPRETTY_NAME=\"{quoted}\"\n")!.PrettyName == (value.Length is 0 ? null : value);

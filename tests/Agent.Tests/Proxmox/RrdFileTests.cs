@@ -94,7 +94,7 @@ public sealed class RrdFileTests
     public void Any_bytes_are_survived_and_no_figure_is_below_zero() => Gen.OneOf(
             Gen.Byte.Array[0, 400],
             Gen.OneOf("pve2-storage/pve1/", "pve-vm-9.0/100", "pve2.3-vm/", ":", "U", "-5", "1e400", "12", "\n", "a", "\0", "ä").Array[0, 60].Select(parts => Encoding.UTF8.GetBytes(string.Concat(parts))))
-        .Sample(bytes =>
+        .Repeatable().Sample(bytes =>
         {
             Assert.All(RrdFile.Storages(bytes, Node).Values, storage => Assert.True(storage is { TotalBytes: not < 0, UsedBytes: not < 0, At: >= 0 }));
             Assert.All(RrdFile.Guests(bytes).Values, guest => Assert.True(guest is { MaxMemoryBytes: not < 0, MemoryBytes: not < 0, UptimeSeconds: not < 0 }));

@@ -107,5 +107,5 @@ public sealed class RunningGuestsTests : IDisposable
     public void Any_list_of_sockets_is_survived() => Gen.OneOf(
             Gen.Byte.Array[0, 300],
             Gen.OneOf("@/var/lib/lxc/", "100", "/command", " 00010000 ", "\n", "@", "0", "\0", "999999999999").Array[0, 40].Select(parts => Encoding.UTF8.GetBytes(string.Concat(parts))))
-        .Sample(bytes => Assert.All(RunningGuests.ListeningContainers(bytes, "/var/lib/lxc"), vmid => Assert.InRange(vmid.Value, Vmid.Smallest, Vmid.Largest)));
+        .Repeatable().Sample(bytes => Assert.All(RunningGuests.ListeningContainers(bytes, "/var/lib/lxc"), vmid => Assert.InRange(vmid.Value, Vmid.Smallest, Vmid.Largest)));
 }

@@ -6,7 +6,6 @@ using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
-using NannyOrleans.Tests.Fuzzing;
 
 namespace NannyOrleans.Api.Tests.Fuzzing;
 

@@ -38,7 +38,7 @@ public sealed class RightsTests
     }
 
     [Fact]
-    public void A_tokens_scope_takes_away_and_never_adds() => Gen.Select(GenGrants, GenPermission, GenPermission).Sample((grants, one, other) =>
+    public void A_tokens_scope_takes_away_and_never_adds() => Gen.Select(GenGrants, GenPermission, GenPermission).Repeatable().Sample((grants, one, other) =>
     {
         var (whole, cut) = (new Rights(grants), new Rights(grants, one & other));
         Assert.Equal(whole.On(A) & one & other, cut.On(A));
@@ -47,7 +47,7 @@ public sealed class RightsTests
     });
 
     [Fact]
-    public void Everywhere_is_at_most_what_is_on_each_and_that_at_most_anywhere() => GenGrants.Sample(grants =>
+    public void Everywhere_is_at_most_what_is_on_each_and_that_at_most_anywhere() => GenGrants.Repeatable().Sample(grants =>
     {
         var rights = new Rights(grants);
         foreach (var cluster in new[] { A, B, Machine })
@@ -59,7 +59,7 @@ public sealed class RightsTests
     });
 
     [Fact]
-    public void A_grant_reads_as_it_is_written() => GenGrant.Sample(grant =>
+    public void A_grant_reads_as_it_is_written() => GenGrant.Repeatable().Sample(grant =>
     {
         Assert.True(Grant.TryParse(grant.ToString(), out var read));
         Assert.Equal(grant, read);

@@ -47,7 +47,7 @@ public sealed class AgentFilterTests
     }
 
     [Fact]
-    public void A_quoted_text_means_itself_whatever_is_in_it() => Gen.String[Gen.Char, 0, 50].Sample(text =>
+    public void A_quoted_text_means_itself_whatever_is_in_it() => Gen.String[Gen.Char, 0, 50].Repeatable().Sample(text =>
     {
         var known = string.Concat(text.Where(letter => !char.IsControl(letter)));
         return (Full with { Name = known }).Matches($"name == {AgentFilter.Quote(text)}") && !(Full with { Name = $"{known}x" }).Matches($"name == {AgentFilter.Quote(text)}");
@@ -201,7 +201,7 @@ public sealed class AgentFilterTests
     }
 
     [Fact]
-    public void Any_string_at_all_never_throws() => Gen.String.Sample(text =>
+    public void Any_string_at_all_never_throws() => Gen.String.Repeatable().Sample(text =>
     {
         var (test, problem) = AgentFilter.Parse(text);
         return test is null != problem is null;
@@ -209,7 +209,7 @@ public sealed class AgentFilterTests
 
     [Fact] // Random strings hardly ever get past the first word; these do.
     public void Any_words_of_the_language_in_any_order_never_throw() =>
-        Gen.OneOf("name", "cores", "tags", "template", "last_seen", "==", "!=", "<", ">=", "~", "!~", "&&", "||", "(", ")", "'x'", "\"1\"", "'", "\\", "1", "null", "true", " ", "\0", "\ud800").Array[0, 30].Sample(words =>
+        Gen.OneOf("name", "cores", "tags", "template", "last_seen", "==", "!=", "<", ">=", "~", "!~", "&&", "||", "(", ")", "'x'", "\"1\"", "'", "\\", "1", "null", "true", " ", "\0", "\ud800").Array[0, 30].Repeatable().Sample(words =>
         {
             var (test, problem) = AgentFilter.Parse(string.Concat(words));
             test?.Invoke(Full);
@@ -217,7 +217,7 @@ public sealed class AgentFilterTests
         });
 
     [Fact]
-    public void Well_formed_filters_agree_with_what_they_are_made_of() => Expression(4).Sample(
+    public void Well_formed_filters_agree_with_what_they_are_made_of() => Expression(4).Repeatable().Sample(
         filter => Assert.All([Full, Rows.Guest, Rows.Guest with { Cores = 1, Name = "1" }], row => Assert.Equal(filter.Holds(row), row.Matches(filter.Text))));
 
     private static Gen<(string Text, Func<GuestRow, bool> Holds)> Expression(int depth) => depth is 0

@@ -79,14 +79,14 @@ public sealed class AgentOrderTests
     }
 
     [Fact]
-    public void Any_string_at_all_never_throws() => Gen.String.Sample(text => AgentOrder.Parse(text) is (null, not null) or (not null, null));
+    public void Any_string_at_all_never_throws() => Gen.String.Repeatable().Sample(text => AgentOrder.Parse(text) is (null, not null) or (not null, null));
 
     [Fact] // A comparison that goes round in a circle makes a sort that loses rows, or throws.
     public void The_order_of_any_names_is_one()
     {
         var order = AgentOrder.Parse("name,-cores").Order!;
         var row = Gen.Select(Gen.Char["0123456789.-eNa "].Array[0, 3].Select(text => new string(text)), Gen.Int[0, 3], (name, cores) => Rows.Guest with { Name = name, Cores = cores is 0 ? null : cores, Id = $"{name}{cores}" });
-        Gen.Select(row, row, row).Sample(
+        Gen.Select(row, row, row).Repeatable().Sample(
             (a, b, c) => Math.Sign(order.Compare(a, b)) == -Math.Sign(order.Compare(b, a)) && !(order.Compare(a, b) <= 0 && order.Compare(b, c) <= 0 && order.Compare(a, c) > 0),
             iter: 10_000);
     }

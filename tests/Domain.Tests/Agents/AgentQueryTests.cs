@@ -37,7 +37,7 @@ public sealed class AgentQueryTests
 
     [Fact] // Clusters answer for themselves, each with no more than is wanted in all.
     public void Pages_of_several_clusters_come_to_what_one_list_would_be() =>
-        Gen.Select(Gen.Select(Gen.Int[0, 20], Gen.Int[0, 3]).Array[0, 12].Array[0, 5], Gen.Int[0, 12], Gen.OneOf<string?>(null, "cores", "-cores,name", "name")).Sample((clusters, take, sort) =>
+        Gen.Select(Gen.Select(Gen.Int[0, 20], Gen.Int[0, 3]).Array[0, 12].Array[0, 5], Gen.Int[0, 12], Gen.OneOf<string?>(null, "cores", "-cores,name", "name")).Repeatable().Sample((clusters, take, sort) =>
         {
             var number = 0;
             AgentRow[][] rows = [.. clusters.Select(cluster => cluster.Select(row => (AgentRow)(Rows.Named($"{row.Item1}") with

@@ -1,6 +1,5 @@
 using CsCheck;
 using NannyOrleans.Domain.Agents;
-using NannyOrleans.Tests.Fuzzing;
 
 namespace NannyOrleans.Domain.Tests.Agents;
 

@@ -102,7 +102,7 @@ public sealed class GuestPlacesTests
     {
         // A word: which node, whether it has quorum, which of six guests it lists, and where it places the others (3: nowhere).
         var word = Gen.Select(Gen.Int[0, 2], Gen.Bool, Gen.Int[0, 63], Gen.Int[0, 3].Array[6]);
-        Gen.Select(word.Array[1, 15], Gen.Int[0, 1_000_000]).Sample((words, seed) =>
+        Gen.Select(word.Array[1, 15], Gen.Int[0, 1_000_000]).Repeatable().Sample((words, seed) =>
         {
             var said = new List<(NodeName Node, NodeInventory Inventory)>();
             for (var at = 0; at < words.Length; at++)

@@ -151,7 +151,7 @@ public sealed class NumberClaimsTests
         NodeName[] nodes = [Pve1, Pve2, Pve3];
 
         // A step: a node looks, or its last look arrives (again), or the guest takes its next way.
-        Gen.Select(Gen.Int[0, 2], Gen.Int[0, 2]).Array[1, 60].Sample(steps =>
+        Gen.Select(Gen.Int[0, 2], Gen.Int[0, 2]).Array[1, 60].Repeatable().Sample(steps =>
         {
             var lab = new NumberClaimsTests();
             var ways = new Queue<NodeName>([Pve2, Pve1]);

@@ -50,7 +50,7 @@ public sealed class MetricsRingTests
     }
 
     [Fact]
-    public void Whatever_the_clock_does_there_is_a_day_at_most_in_order_and_with_the_newest() => Gen.Int[0, 100].Array[1, 50].Sample(hours =>
+    public void Whatever_the_clock_does_there_is_a_day_at_most_in_order_and_with_the_newest() => Gen.Int[0, 100].Array[1, 50].Repeatable().Sample(hours =>
     {
         var any = new MetricsRing();
         foreach (var hour in hours)

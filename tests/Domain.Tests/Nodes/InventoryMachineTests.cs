@@ -14,7 +14,7 @@ public sealed class InventoryMachineTests
     public void A_report_of_changes_gives_what_a_whole_one_would()
     {
         // Each step is a change of some guests: 0 takes the guest away, anything else renames it or makes it anew.
-        Gen.Select(Gen.Int[100, 105], Gen.Int[0, 3]).Array[0, 4].Array[1, 12].Sample(steps =>
+        Gen.Select(Gen.Int[100, 105], Gen.Int[0, 3]).Array[0, 4].Array[1, 12].Repeatable().Sample(steps =>
         {
             var host = new SortedDictionary<int, GuestSeen>();
             var (byWhole, byChanges) = (new NodeInventory(), new NodeInventory());

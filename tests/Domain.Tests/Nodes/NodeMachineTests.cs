@@ -99,7 +99,7 @@ public sealed class NodeMachineTests
 
     [Fact]
     public void Whatever_comes_in_whatever_order_a_job_is_due_until_it_is_closed_and_never_after() =>
-        Gen.Select(Gen.Int[1, 8], Gen.Int[0, 3]).Array[0, 60].Sample(steps =>
+        Gen.Select(Gen.Int[1, 8], Gen.Int[0, 3]).Array[0, 60].Repeatable().Sample(steps =>
         {
             var (node, queued, closed) = (Registered, new HashSet<int>(), new HashSet<int>());
             foreach (var (number, step) in steps)
@@ -201,7 +201,7 @@ public sealed class NodeMachineTests
     // Queue, send, cancel and end jobs of any kind in any order, under a limit that changes.
     [Fact]
     public void At_no_time_do_two_jobs_run_that_must_not_and_none_overtakes_another_of_its_target() =>
-        Gen.Select(Gen.Int[0, 3], Gen.Int[0, 2], Gen.Int[100, 103], Gen.Int[1, 4]).Array[0, 80].Sample(steps =>
+        Gen.Select(Gen.Int[0, 3], Gen.Int[0, 2], Gen.Int[100, 103], Gen.Int[1, 4]).Array[0, 80].Repeatable().Sample(steps =>
         {
             var (node, made, kinds, ran) = (Registered, 0, new Dictionary<int, (Kind Kind, int Vmid)>(), new List<int>());
             foreach (var (step, kind, vmid, atOnce) in steps)

@@ -58,7 +58,7 @@ public sealed class LiveOutputTests
 
     [Fact]
     public void The_rest_of_what_was_stored_is_whole_from_any_position_between_characters() =>
-        Gen.Select(Gen.Char.Array[0, 40_000].Select(text => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text))), Gen.Int[0, 40_000]).Sample(
+        Gen.Select(Gen.Char.Array[0, 40_000].Select(text => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text))), Gen.Int[0, 40_000]).Repeatable().Sample(
             (text, start) =>
             {
                 start = Math.Min(start, text.Length);

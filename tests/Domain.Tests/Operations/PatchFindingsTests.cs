@@ -33,13 +33,14 @@ public sealed class PatchFindingsTests
         PatchFindings.Read("""{"mode":"apply","error":{"code":"conflict","message":"dpkg: error processing archive app.deb (--unpack):\r\n trying to overwrite 'ca.qm'\n\nE: code (1)\u001b[2J\n"}}""")!.Error);
 
     [Fact]
-    public void Never_throws_whatever_a_guest_prints() => Gen.String.Sample(text => { PatchFindings.Read(text); });
+    public void Never_throws_whatever_a_guest_prints() => Gen.String.Repeatable().Sample(text => { PatchFindings.Read(text); });
 
     [Fact]
     public void Never_throws_on_a_damaged_document()
     {
         var whole = Findings(packages: """[{"name":"nginx","from":"1","to":"2","security":true,"origin":"Debian"}]""");
-        Gen.Select(Gen.Int[0, whole.Length - 1], Gen.Char).Sample((at, c) => { PatchFindings.Read(whole[..at] + c + whole[(at + 1)..]); });
+        Gen.Select(Gen.Int[0, whole.Length - 1], Gen.Char)
+            .Repeatable().Sample((at, c) => { PatchFindings.Read(whole[..at] + c + whole[(at + 1)..]); });
     }
 
     [Fact]

@@ -72,7 +72,7 @@ public sealed class GroupTests
 
     [Fact]
     public void However_groups_overlap_somebody_may_always_begin() =>
-        Gen.Select(Gen.Int[0, 63].Array[6], Gen.Int[1, 63].Array[1, 8]).Sample(
+        Gen.Select(Gen.Int[0, 63].Array[6], Gen.Int[1, 63].Array[1, 8]).Repeatable().Sample(
         (after, members) =>
         {
             var rules = new GroupRules([.. after.Select((bits, at) => Db with { Name = $"{at}", After = Names(bits % (1 << at)) })]);

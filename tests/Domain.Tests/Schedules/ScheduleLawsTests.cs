@@ -27,7 +27,7 @@ public sealed class ScheduleLawsTests
     {
         var starts = 0;
         var first = Moments.ReadDate(from, TimeZoneInfo.Utc).Value;
-        Gen.Int.Sample(seed => { starts += new World(new(seed), zone, first).Live(); }, iter: TestSize.Of(12, 40), threads: 1);
+        Gen.Int.Repeatable().Sample(seed => { starts += new World(new(seed), zone, first).Live(); }, iter: TestSize.Of(12, 40), threads: 1);
         Assert.InRange(starts, TestSize.Of(50, 300), int.MaxValue); // or the laws would hold of next to nothing
     }
 

@@ -20,7 +20,7 @@ public sealed class AuditChainTests
     private static readonly Gen<List<ChainedEntry>> Chains = Entries.List[2, 8].Select(entries => Of(Key, entries).ToList());
 
     [Fact]
-    public void A_chain_that_nobody_has_touched_is_whole_in_whatever_parts_it_was_written() => Gen.Select(Entries.List[1, 8], Gen.Int[0, 8]).Sample((entries, cut) =>
+    public void A_chain_that_nobody_has_touched_is_whole_in_whatever_parts_it_was_written() => Gen.Select(Entries.List[1, 8], Gen.Int[0, 8]).Repeatable().Sample((entries, cut) =>
     {
         cut = Math.Min(cut, entries.Count - 1);
         var (first, head) = cut is 0 ? ([], null) : ((IReadOnlyList<ChainedEntry>, AuditHead?))AuditChain.Append(Key, null, entries.Take(cut));
@@ -30,7 +30,7 @@ public sealed class AuditChainTests
     });
 
     [Fact]
-    public void Any_change_of_any_field_is_found_at_its_entry() => Gen.Select(Chains, Entries, Gen.Int[0, 7], Gen.Int[0, 10], Gen.Int[0, 255]).Sample((chain, other, index, field, bits) =>
+    public void Any_change_of_any_field_is_found_at_its_entry() => Gen.Select(Chains, Entries, Gen.Int[0, 7], Gen.Int[0, 10], Gen.Int[0, 255]).Repeatable().Sample((chain, other, index, field, bits) =>
     {
         index %= chain.Count;
         var (entry, head) = (chain[index], Head(chain));
@@ -54,7 +54,7 @@ public sealed class AuditChainTests
     });
 
     [Fact]
-    public void Two_entries_that_changed_places_are_found() => Gen.Select(Chains, Gen.Int[0, 7], Gen.Int[0, 7]).Sample((chain, one, other) =>
+    public void Two_entries_that_changed_places_are_found() => Gen.Select(Chains, Gen.Int[0, 7], Gen.Int[0, 7]).Repeatable().Sample((chain, one, other) =>
     {
         (one, other) = (one % chain.Count, other % chain.Count);
         var head = Head(chain);
@@ -67,7 +67,7 @@ public sealed class AuditChainTests
     });
 
     [Fact]
-    public void An_entry_that_is_left_out_is_found() => Gen.Select(Chains, Gen.Int[0, 7]).Sample((chain, index) =>
+    public void An_entry_that_is_left_out_is_found() => Gen.Select(Chains, Gen.Int[0, 7]).Repeatable().Sample((chain, index) =>
     {
         index %= chain.Count;
         var head = Head(chain);
@@ -80,19 +80,20 @@ public sealed class AuditChainTests
     });
 
     [Fact]
-    public void An_entry_that_is_put_in_is_found() => Gen.Select(Chains, Entries, Gen.Int[0, 8]).Sample((chain, entry, index) =>
-    {
-        index %= chain.Count + 1;
-        var head = Head(chain);
+    public void An_entry_that_is_put_in_is_found() =>
+        Gen.Select(Chains, Entries, Gen.Int[0, 8]).Repeatable().Sample((chain, entry, index) =>
+        {
+            index %= chain.Count + 1;
+            var head = Head(chain);
 
-        // As good as it can be made without the key.
-        var stranger = AuditChain.Append(new(new byte[32]), index is 0 ? null : new(index, chain[index - 1].Hash, []), [entry]).Chained[0];
-        chain.Insert(index, stranger);
-        Assert.Equal(index + 1, BrokenAt([.. chain.Select((one, place) => one with { Sequence = place + 1 })], head));
-    });
+            // As good as it can be made without the key.
+            var stranger = AuditChain.Append(new(new byte[32]), index is 0 ? null : new(index, chain[index - 1].Hash, []), [entry]).Chained[0];
+            chain.Insert(index, stranger);
+            Assert.Equal(index + 1, BrokenAt([.. chain.Select((one, place) => one with { Sequence = place + 1 })], head));
+        });
 
     [Fact]
-    public void What_is_cut_off_at_the_end_is_missed() => Gen.Select(Chains, Gen.Int[0, 7]).Sample((chain, left) =>
+    public void What_is_cut_off_at_the_end_is_missed() => Gen.Select(Chains, Gen.Int[0, 7]).Repeatable().Sample((chain, left) =>
     {
         left %= chain.Count;
         var head = Head(chain);
@@ -105,7 +106,7 @@ public sealed class AuditChainTests
     });
 
     [Fact]
-    public void An_older_log_with_its_own_head_is_whole_and_only_a_head_noted_elsewhere_tells() => Gen.Select(Chains, Entries).Sample((chain, other) =>
+    public void An_older_log_with_its_own_head_is_whole_and_only_a_head_noted_elsewhere_tells() => Gen.Select(Chains, Entries).Repeatable().Sample((chain, other) =>
     {
         var noted = new NotedHead(chain.Count, chain[^1].Hash);
         var (older, head) = (chain.Take(chain.Count - 1).ToList(), Head(chain[..^1]));
@@ -121,7 +122,7 @@ public sealed class AuditChainTests
     });
 
     [Fact]
-    public void A_chain_written_with_another_key_is_none() => Entries.List[1, 4].Sample(entries =>
+    public void A_chain_written_with_another_key_is_none() => Entries.List[1, 4].Repeatable().Sample(entries =>
     {
         var other = new AuditKey(new byte[32]);
         var (chained, head) = AuditChain.Append(other, null, entries);
@@ -130,7 +131,7 @@ public sealed class AuditChainTests
     });
 
     [Fact]
-    public void No_two_entries_have_one_form() => Gen.Select(Entries, Entries).Sample((one, other) =>
+    public void No_two_entries_have_one_form() => Gen.Select(Entries, Entries).Repeatable().Sample((one, other) =>
     {
         (one, other) = (AuditChain.Storable(one), AuditChain.Storable(other));
         Assert.Equal(one == other, AuditChain.FormOf(1, one, AuditChain.Genesis).AsSpan().SequenceEqual(AuditChain.FormOf(1, other, AuditChain.Genesis)));
