@@ -54,7 +54,6 @@ public sealed partial class NextReleaseTests
         foreach (var step in (string[])["snapshot-locked", Installing, "shutdown", "start"])
         {
             var old = await shared.Start(Hook);
-            await lab.LetFilesAge();
 
             var ended = await KilledAt(victim, old, old.Vmid, step, () => old.Upgrade());
 

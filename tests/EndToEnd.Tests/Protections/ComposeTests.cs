@@ -182,7 +182,6 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
             "docker compose up -d");
         await Push("two", "sleep 1; exit 1");
         await lab.TurnRevertsOff(vmid);
-        await lab.LetFilesAge();
 
         await Run("apply", "rolled-back");
 
@@ -207,7 +206,6 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await Begin(6, Site, "docker compose up -d");
         await lab.Put($"{vmid}", """{"tries":5,"revert":false}""");
         await Push("two");
-        await lab.LetFilesAge();
 
         var ended = await Run("apply", "rolled-back");
 
@@ -223,7 +221,6 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await Begin(4, Shop, "docker compose up -d");
         await lab.Break(vmid, BreakRunc);
         await lab.TurnRevertsOff(vmid);
-        await lab.LetFilesAge();
 
         var ended = await lab.Ends(lab.Start(vmid), "rolled-back");
 

@@ -68,7 +68,7 @@ public sealed class ProtectionLab : IAsyncLifetime
         """;
 
     // The service starts with the container, unless its package is broken. These scripts write only where files don't count as data,
-    // because the search before a rollback also covers the last seconds before the snapshot.
+    // so that no update has to wait for them to age (SetupFiles).
     private const string Service = """
         cat >/var/tmp/lab-init <<'END'
         [ -e /usr/share/lab-web/broken ] || perl -MIO::Socket::INET -e '$SIG{PIPE} = "IGNORE";
@@ -144,6 +144,7 @@ public sealed class ProtectionLab : IAsyncLifetime
         await Lab.Verb("up", "--plan", directory.PathOf("plan"));
         await WriteClusterFile("storage.cfg", Storages);
         Server = await StartServer();
+        Server.BeforeInstallation = guest => SetupFiles.LetAge(directory.PathOf($"lab/lxc/{guest}/upper"));
         var commands = Release is null ? "update_commands: true" : string.Empty; // the agent of a release does not know the key
         await Lab.Register("pve1", Server, more: $"custom_scripts: true\n{commands}");
         Lab.StartAgent("pve1");
@@ -228,13 +229,6 @@ public sealed class ProtectionLab : IAsyncLifetime
 
     internal Task<string> Start(int vmid, string protection = "{}") =>
         Server.StartPatch(new() { ["agent_id"] = $"{vmid}", ["mode"] = "apply", ["protection"] = JsonNode.Parse(protection) });
-
-    /// <summary>Waits until a test's files are too old to forbid a rollback, whose search starts 2 s before the snapshot.</summary>
-    internal Task LetFilesAge()
-    {
-        var oldEnough = DateTimeOffset.UtcNow.AddSeconds(3); // the snapshot's time is rounded down
-        return Server.Until(() => Task.FromResult(DateTimeOffset.UtcNow), now => now > oldEnough, "the files to age");
-    }
 
     /// <summary>Waits for an update's end, which must have this failure, or none.</summary>
     internal async Task<JsonNode> Ends(Task<string> id, string? code)

@@ -214,7 +214,6 @@ public sealed class RollbackTests(ProtectionLab lab)
         await Vm(201, """{"agentless_vm":true,"platform_family":"debian"}""");
         await lab.BreakVm(201);
         await lab.TurnRevertsOff(201);
-        await lab.LetFilesAge();
         await lab.Ends(lab.Start(201, """{"memory":true}"""), "rolled-back");
         Assert.Equal(LabCluster.Old, await lab.Lab.VmVersions(201));
         Assert.Contains("vmstate: ", lab.Conf(201));
@@ -254,7 +253,6 @@ public sealed class RollbackTests(ProtectionLab lab)
         await Vm(202, $$"""{"vm_agent":"{{row["id"]}}"}""");
 
         await lab.TurnRevertsOff(202);
-        await lab.LetFilesAge();
         var pause = lab.State("pause-202-rollback-locked");
         await File.WriteAllTextAsync(pause, "");
         var id = lab.Start(202);

@@ -62,7 +62,6 @@ public sealed class UpdateTableTests(ITestOutputHelper output) : IAsyncLifetime
             await lab.Put($"{vmid}", protection);
         }
 
-        await lab.LetFilesAge();
         var id = await lab.Start(vmid);
         var first = await Until(() => lab.Server.Get($"/api/patches/{id}"), one => one["completed_at"] is not null, "its update");
         var end = await EndOf(first, vmid);
