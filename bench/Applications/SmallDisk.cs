@@ -8,7 +8,8 @@ internal sealed class SmallDisk(string folder) : IAsyncDisposable
 
     /// <summary>Moves the files of a stopped guest.</summary>
     public Task Mount() => Command.Run(
-        "/bin/sh", "-ec", """mv "$0" "$0.old"; mkdir "$0"; mount -t tmpfs tmpfs "$0"; cp -a "$0.old/." "$0"; rm -r "$0.old";""", folder);
+        "/bin/sh", "-ec",
+        """mv "$0" "$0.old"; mkdir "$0"; mount -t tmpfs -o size=4g tmpfs "$0"; cp -a "$0.old/." "$0"; rm -r "$0.old";""", folder);
 
     public void LeaveFree(int mebibytes)
     {

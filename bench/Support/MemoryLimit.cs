@@ -16,7 +16,7 @@ internal sealed class MemoryLimit : IDisposable
 
     // As in a Proxmox VE container, the program sees no limit in its control group, but reads it in /proc/meminfo.
     private const string Hide = """
-        mount -t tmpfs none /sys/fs/cgroup
+        mount -t tmpfs -o size=1m none /sys/fs/cgroup
         sed "s/^MemTotal:.*/MemTotal: $1 kB/" /proc/meminfo >/sys/fs/cgroup/meminfo
         mount --bind /sys/fs/cgroup/meminfo /proc/meminfo
         shift && exec "$@"

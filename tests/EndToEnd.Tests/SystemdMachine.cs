@@ -68,6 +68,7 @@ internal sealed class SystemdMachine : IAsyncDisposable
             lxc.mount.entry = proc dev/.lxc/proc proc create=dir,optional 0 0
             lxc.mount.entry = sys dev/.lxc/sys sysfs create=dir,optional 0 0
             lxc.cap.drop = mac_admin mac_override sys_module sys_rawio sys_time
+            {LimitMemory()}
             lxc.net.0.type = {network}
             lxc.pty.max = 1024
             lxc.init.cmd = /lib/systemd/systemd
@@ -90,7 +91,7 @@ internal sealed class SystemdMachine : IAsyncDisposable
         string[] without =
         [
             "systemd-sysctl.service", "systemd-networkd.service", "systemd-udevd.service", "apt-daily.timer", "apt-daily-upgrade.timer",
-            "lxc.service", "lxc-net.service", .. masked,
+            "lxc.service", "lxc-net.service", "nftables.service", .. masked,
         ];
         foreach (var unit in without)
         {
@@ -111,6 +112,19 @@ internal sealed class SystemdMachine : IAsyncDisposable
         }
     }
 
+    // The limit includes the machine's own containers, and the files that it writes to a tmpfs.
+    private static string LimitMemory()
+    {
+        const string Controllers = "/sys/fs/cgroup/cgroup.controllers";
+        if (Directory.Exists("/sys/fs/cgroup/memory"))
+        {
+            return "lxc.cgroup.memory.limit_in_bytes = 6G";
+        }
+
+        var hasController = File.Exists(Controllers) && File.ReadAllText(Controllers).Contains("memory", StringComparison.Ordinal);
+        return hasController ? "lxc.cgroup2.memory.max = 6G" : string.Empty;
+    }
+
     /// <summary>Registers the agent that runs in it, an administrator approving the code it shows.</summary>
     /// <param name="server">Its server.</param>
     /// <param name="agent">The agent's command, with options where it needs some.</param>
@@ -122,7 +136,7 @@ internal sealed class SystemdMachine : IAsyncDisposable
     }
 
     /// <summary>Hides the MAC addresses that this machine shares with the server, because the server never rolls back its own VM.</summary>
-    public Task HideNetworkCards() => Succeed("mount -t tmpfs tmpfs /sys/class/net");
+    public Task HideNetworkCards() => Succeed("mount -t tmpfs -o size=1m tmpfs /sys/class/net");
 
     /// <summary>Starts a shell command in it.</summary>
     public RunningProgram Start(string command) => new(Entry(command), new Dictionary<string, string>());

@@ -10,7 +10,7 @@ public sealed class InterruptionTests : IDisposable
     private const string Work = """
         set -e
         mkdir "$TMPDIR/mounted"
-        mount -t tmpfs mine "$TMPDIR/mounted"
+        mount -t tmpfs -o size=1m mine "$TMPDIR/mounted"
         "$1" up --dir "$TMPDIR/lab" --hosts 1 --containers 1
         (setsid sh -c ': >"$TMPDIR/service"; exec tail -f "$TMPDIR/service"' >/dev/null &)
         until [ -e "$TMPDIR/service" ]; do sleep 0.1; done

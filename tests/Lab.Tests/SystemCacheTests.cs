@@ -66,7 +66,8 @@ public sealed class SystemCacheTests : IDisposable
         LabUnderTest.NeedsContainers();
         var cache = new SystemCache(directory, said.Add);
         Directory.CreateDirectory($"{directory}/mine");
-        string[] command = ["/bin/sh", "-c", "mount -t tmpfs mine \"$1\" && echo no such suite >&2 && exit 3", "sh", $"{directory}/mine"];
+        string[] command =
+            ["/bin/sh", "-c", "mount -t tmpfs -o size=1m mine \"$1\" && echo no such suite >&2 && exit 3", "sh", $"{directory}/mine"];
         var failure = await Assert.ThrowsAsync<LabFailure>(() => cache.Run("debian", command, TestContext.Current.CancellationToken));
         Assert.Equal("making debian failed with 3:\nno such suite", failure.Message);
         Assert.Empty(Mounts.Under(directory));

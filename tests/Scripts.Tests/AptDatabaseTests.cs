@@ -39,8 +39,8 @@ public sealed class AptDatabaseTests
 
     [Theory]
     [InlineData("mount -t tmpfs -o size=64k small /tmp; head -c 100000 /dev/zero >/tmp/full || true", "no-space")]
-    [InlineData("mount -t tmpfs -o nr_inodes=1 small /tmp", "no-space")]
-    [InlineData("mount -t tmpfs -o ro small /tmp", "read-only")]
+    [InlineData("mount -t tmpfs -o size=1g,nr_inodes=1 small /tmp", "no-space")]
+    [InlineData("mount -t tmpfs -o size=1g,ro small /tmp", "read-only")]
     [InlineData("rmdir /tmp", "no-temporary-directory")]
     public async Task Without_a_place_for_its_own_lists_nothing_is_known(string trouble, string code)
     {

@@ -286,7 +286,7 @@ public sealed class AptDownloadTests
     public async Task A_cache_on_another_file_system_gets_copies()
     {
         await using var machine = await Machine();
-        await machine.Succeed("mount -t tmpfs other /var/cache/apt/archives");
+        await machine.Succeed("mount -t tmpfs -o size=4g other /var/cache/apt/archives");
         (await Run(machine, ForWindow, "--dry-run")).Succeeded();
         await machine.Succeed("rm /srv/repo/*.deb");
 

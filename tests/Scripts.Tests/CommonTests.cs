@@ -43,8 +43,8 @@ public sealed class CommonTests
     [Long]
     [Theory]
     [InlineData("touch nannyorleans", "apt-failed")]
-    [InlineData("mkdir nannyorleans; mount -t tmpfs -o ro small nannyorleans", "read-only")]
-    [InlineData("mkdir nannyorleans; mount -t tmpfs -o nr_inodes=1 small nannyorleans", "no-space")]
+    [InlineData("mkdir nannyorleans; mount -t tmpfs -o size=1g,ro small nannyorleans", "read-only")]
+    [InlineData("mkdir nannyorleans; mount -t tmpfs -o size=1g,nr_inodes=1 small nannyorleans", "no-space")]
     public async Task A_download_directory_that_cannot_be_created_is_reported_with_its_cause(string fault, string code)
     {
         await using var machine = await WithUpdate(new("web", "2"));

@@ -16,11 +16,11 @@ internal sealed class DebianMachine : IAsyncDisposable
 
     private const string Boot = """
         set -e
-        mount -t tmpfs -o mode=755 machine "$2"
+        mount -t tmpfs -o mode=755,size=4g machine "$2"
         mkdir "$2/upper" "$2/work" "$2/root"
         mount -t overlay overlay -o "lowerdir=$1,upperdir=$2/upper,workdir=$2/work" "$2/root"
         mount -t proc proc "$2/root/proc"
-        mount -t tmpfs -o mode=755 dev "$2/root/dev"
+        mount -t tmpfs -o mode=755,size=1m dev "$2/root/dev"
         for device in null zero full random urandom tty; do : >"$2/root/dev/$device"; mount --bind "/dev/$device" "$2/root/dev/$device"; done
         mkdir "$2/root/dev/pts"
         mount -t devpts -o newinstance,ptmxmode=0666 devpts "$2/root/dev/pts"

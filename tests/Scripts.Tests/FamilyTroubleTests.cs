@@ -45,7 +45,7 @@ public sealed class FamilyTroubleTests(FamilyLab lab)
     public async Task A_disk_that_cannot_be_written_is_said_before_anybody_relies_on_a_plan(string family)
     {
         var container = await lab.Container(family);
-        (await container.PatchAfter("mount -t tmpfs tmpfs /tmp; mount -o remount,bind,ro /", "--dry-run")).Failed("read-only");
+        (await container.PatchAfter("mount -t tmpfs -o size=1g tmpfs /tmp; mount -o remount,bind,ro /", "--dry-run")).Failed("read-only");
     }
 
     [Theory]

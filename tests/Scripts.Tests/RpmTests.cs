@@ -335,7 +335,8 @@ public sealed class RpmTests(FamilyLab lab)
         Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("dnf", "mount --bind /usr /usr; mount -o remount,bind,ro /usr", "bootc upgrade", "bootc",
         Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("zypper", "mount -t tmpfs tmpfs /tmp; mount -o remount,bind,ro /", "transactional-update", "transactional-update")]
+    [InlineData(
+        "zypper", "mount -t tmpfs -o size=1g tmpfs /tmp; mount -o remount,bind,ro /", "transactional-update", "transactional-update")]
     public async Task A_system_that_is_an_image_is_left_alone_and_what_updates_it_is_named(
         string family, string image, string updater, string? command = null)
     {

@@ -24,6 +24,9 @@ internal static class ContainerConfig
 {
     public const string Systemd = "lxc.signal.halt = SIGRTMIN+3\nlxc.init.cmd = /lib/systemd/systemd";
 
+    // Proxmox VE's default for "memory".
+    private const int DefaultMebibytes = 512;
+
     // What Proxmox VE's feature "nesting" gives: an engine inside may mount proc and sysfs only where they are seen whole.
     private const string Nesting = """
         lxc.mount.auto = proc:rw sys:rw cgroup:rw:force
@@ -60,10 +63,8 @@ internal static class ContainerConfig
             text.Append(CultureInfo.InvariantCulture, $"lxc.idmap = {kind} 0 {ShiftedLayers.FirstId} {ShiftedLayers.Ids}\n");
         }
 
-        if (ControlGroups.MemoryLimitKey is { } key && int.TryParse(conf["memory"], CultureInfo.InvariantCulture, out var mib))
-        {
-            text.Append(CultureInfo.InvariantCulture, $"{key} = {mib}M\n");
-        }
+        var hasMemory = int.TryParse(conf["memory"], CultureInfo.InvariantCulture, out var mebibytes);
+        text.Append(ControlGroups.LimitMemory(hasMemory ? mebibytes : DefaultMebibytes));
 
         if (PackageLayers.AreIn(new ContainerFiles(container).Below))
         {

@@ -131,6 +131,7 @@ internal sealed class MachineInside(LabDirectory directory, LabPlan plan, int vm
             lxc.cgroup.dir.container = {directory.Tag}/roots/{Name}
             lxc.cgroup.dir.container.inner = ns
             lxc.cgroup.dir.monitor = {directory.Tag}/roots.monitor/{Name}
+            {ControlGroups.LimitMemory(ControlGroups.SystemMebibytes)}
             {system}
 
             """);

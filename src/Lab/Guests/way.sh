@@ -4,6 +4,6 @@
 set -e
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 cd "$1"
-mount -t tmpfs -o mode=755 tmpfs "$2"
+mount -t tmpfs -o mode=755,size=1m tmpfs "$2"
 mkdir -p "$1"
 mount --no-canonicalize --rbind . "$1"

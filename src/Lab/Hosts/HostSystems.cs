@@ -119,6 +119,7 @@ internal sealed class HostSystems(LabDirectory directory, LabPlan plan)
             "lxc.mount.auto = proc:mixed sys:mixed\n", "lxc.net.0.type = empty\n", "lxc.pty.max = 1024\n",
             $"lxc.cgroup.dir.container = {directory.Tag}/roots/{host}\n", "lxc.cgroup.dir.container.inner = ns\n",
             $"lxc.cgroup.dir.monitor = {directory.Tag}/roots.monitor/{host}\n", "lxc.init.cmd = /usr/bin/tini -- /bin/sleep infinity\n",
+            ControlGroups.LimitMemory(ControlGroups.SystemMebibytes),
             .. Shared.Select(part => $"lxc.mount.entry = {root}/{part} {part} none rbind,create=dir 0 0\n"),
             .. new[] { "osrelease", "random/boot_id" }.Select(file => $"lxc.mount.entry = {root}/proc/sys/kernel/{file} proc/sys/kernel/{file} none bind 0 0\n"),
         ]);

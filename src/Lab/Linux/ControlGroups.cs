@@ -8,11 +8,18 @@ internal static class ControlGroups
     /// <summary>Where they are mounted.</summary>
     public const string Top = "/sys/fs/cgroup";
 
+    /// <summary>The memory limit of a host's system and of a VM's, which only keeps a runaway test from taking this machine down.</summary>
+    public const int SystemMebibytes = 4096;
+
     /// <summary>Whether the memory controller is one of version 2, of version 1, or not there at all.</summary>
     public static string? MemoryLimitKey =>
         Directory.Exists($"{Top}/memory") && File.Exists($"{Top}/memory/cgroup.procs") ? "lxc.cgroup.memory.limit_in_bytes"
         : File.Exists($"{Top}/cgroup.controllers") && File.ReadAllText($"{Top}/cgroup.controllers").Split(' ', '\n').Contains("memory") ? "lxc.cgroup2.memory.max"
         : null;
+
+    /// <summary>The line of an LXC configuration that limits a container's memory; empty without a memory controller.</summary>
+    public static string LimitMemory(int mebibytes) =>
+        MemoryLimitKey is { } key ? string.Create(CultureInfo.InvariantCulture, $"{key} = {mebibytes}M\n") : string.Empty;
 
     /// <summary>The top directory of each hierarchy: one for version 2, one for each controller of version 1.</summary>
     public static IEnumerable<string> Hierarchies()

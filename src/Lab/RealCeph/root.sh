@@ -11,7 +11,7 @@ mount -t proc proc proc
 mount -t sysfs -o ro sysfs sys
 
 # None of this machine's disks.
-mount -t tmpfs -o mode=755 tmpfs dev
+mount -t tmpfs -o mode=755,size=64m tmpfs dev
 mkdir dev/shm
 for device in null zero random urandom; do
     : >"dev/$device"

@@ -166,7 +166,7 @@ public sealed class RealZfsTests(EmulatedZfs machine) : IClassFixture<EmulatedZf
     public async Task A_unit_without_devices_as_the_agents_own_cannot_ask_ZFS()
     {
         Assert.SkipUnless(EmulatedSystem.Missing is null, EmulatedSystem.Missing ?? string.Empty);
-        var said = await machine.Run("mount -t tmpfs none /dev && { zfs list; umount /dev; }");
+        var said = await machine.Run("mount -t tmpfs -o size=1m none /dev && { zfs list; umount /dev; }");
         Assert.Contains("/dev/zfs and /proc/self/mounts are required", said);
     }
 

@@ -33,7 +33,7 @@ public sealed partial class GrubBootOnceTests(GrubOnLvm vm) : BootOnceTests(vm),
     [InlineData("echo 1AB0-1AB0 >/etc/kernel/proxmox-boot-uuids", "not on the partitions of proxmox-boot-tool")]
     [InlineData("ip link set eth0 nomaster", "network port with a link")]
     [InlineData("umount /boot/efi", "No EFI system partition")]
-    [InlineData("mount -t tmpfs none /sys/firmware", "legacy BIOS")]
+    [InlineData("mount -t tmpfs -o size=64m none /sys/firmware", "legacy BIOS")]
     public async Task Another_layout_is_refused(string change, string reason)
     {
         await Vm.Run(change);
@@ -79,7 +79,7 @@ public abstract class BootOnceTests(EmulatedBootLoader vm) : TrialBootTests(vm)
     public async Task A_kernel_that_ends_in_emergency_mode_falls_back_and_is_not_tried_again()
     {
         const string Helper = "/usr/sbin/mount.data";
-        await Vm.Run($@"printf '#!/bin/sh\n[ $(uname -r) != {Vm.New} ] && exec mount -t tmpfs none $2\n' >{Helper}");
+        await Vm.Run($@"printf '#!/bin/sh\n[ $(uname -r) != {Vm.New} ] && exec mount -t tmpfs -o size=64m none $2\n' >{Helper}");
         await Vm.Run($"chmod 755 {Helper} && mkdir /data && echo 'none /data data defaults 0 0' >>/etc/fstab");
         await Vm.Run($"NANNY_BOOT_SECONDS=60 {Script} arm {Vm.New}");
         var shownBefore = (await Vm.ReadConsole()).Length;

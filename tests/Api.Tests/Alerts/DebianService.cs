@@ -12,14 +12,14 @@ internal sealed class DebianService : IAsyncDisposable
         system=$1 place=$2
         shift 2
         mkdir "$place/copy" "$place/own"
-        mount -t tmpfs copy "$place/copy"
+        mount -t tmpfs -o size=1g copy "$place/copy"
         cd "$place/copy"
         mkdir upper work root
         mount -t overlay overlay -o "lowerdir=$system,upperdir=$PWD/upper,workdir=$PWD/work" root
         mkdir root/own
         mount --bind "$place/own" root/own
         mount -t proc proc root/proc
-        mount -t tmpfs -o mode=755 dev root/dev
+        mount -t tmpfs -o mode=755,size=1m dev root/dev
         for device in null urandom; do touch "root/dev/$device" && mount --bind "/dev/$device" "root/dev/$device"; done
         exec env -i PATH=/usr/sbin:/usr/bin chroot root sh -ec "$@"
         """;

@@ -24,7 +24,7 @@ END
 cat >/usr/local/sbin/lab-docker-init <<'END'
 #!/bin/sh
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
-mount -t tmpfs tmpfs /run
+mount -t tmpfs -o size=256m tmpfs /run
 docker-registry serve /etc/docker/registry/config.yml >>/var/log/registry.log 2>&1 &
 dockerd >>/var/log/dockerd.log 2>&1 &
 engine=$!
