@@ -8,6 +8,10 @@ bench_command() {
     done
     [[ ${#projects[@]} -gt 0 ]] || stop "There is no benchmark $1."
 
+    local hours=${NANNY_BENCH_HOURS:-6} code
+    [[ $hours =~ ^[0-9]*[.]?[0-9]+$ && $hours =~ [1-9] ]] || refuse "NANNY_BENCH_HOURS must be a number of hours above 0, such as 12."
+
+    keep_files_on_disk
     guarded "$@"
     need_sdk
     need_packages lxc nftables mmdebstrap dpkg-dev clang zlib1g-dev
@@ -42,7 +46,11 @@ bench_command() {
     output=$(mktemp)
     for project in "${projects[@]}"; do
         say "Benchmark $(basename "$(dirname "$project")")"
-        dotnet run --project "$project" --configuration Release -p:UseSharedCompilation=true -- "${@:2}" | tee "$output" || stop "$project failed."
+        code=0
+        timeout -k 60 "${hours}h" dotnet run --project "$project" --configuration Release -p:UseSharedCompilation=true -- "${@:2}" |
+            tee "$output" || code=$?
+        [[ $code -ne 124 ]] || stop "$project was stopped after $hours hours. Set NANNY_BENCH_HOURS to allow more."
+        [[ $code -eq 0 ]] || stop "$project failed."
         # figure NAME VALUE UNIT target|ceiling OPERATOR NUMBER met|missed, at the end: what was measured and what was hoped for.
         grep -v '^ *$' "$output" | tail -n 1 | grep -qE "$figure_line" || stop "$project does not end with its figures."
         if grep '^figure ' "$output" | grep -vE "$figure_line"; then stop "$project writes figures that cannot be read."; fi

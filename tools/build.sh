@@ -103,9 +103,9 @@ find_lab() {
     fi
 }
 
-# Without root containers are simulated, and tests with real ones are skipped.
+# Without root containers are simulated, and tests with real ones are skipped. The limit ends a download that hangs.
 lab_bases() {
-    if [[ $EUID -eq 0 ]] && command -v mmdebstrap >/dev/null; then "$lab_program" bases "$@" >/dev/null; fi
+    if [[ $EUID -eq 0 ]] && command -v mmdebstrap >/dev/null; then timeout -k 30 2h "$lab_program" bases "$@" >/dev/null; fi
 }
 
 # What makes a client of the REST API. Where it can't be brought, the test tries once more and says why.

@@ -106,8 +106,7 @@ known_vulnerabilities() {
     elif ! said=$(timeout 120 dotnet list "$solution" package --vulnerable --include-transitive 2>&1); then
         echo "Not checked: $(tail -n 1 <<<"$said")"
     elif grep -q "$found" <<<"$said"; then
-        printf '%s\n' "$said"
-        problem "A package has a known vulnerability."
+        problem "A package has a known vulnerability." "$said"
     else
         echo "None that the package source knows of."
     fi

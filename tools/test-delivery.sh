@@ -6,7 +6,7 @@
 test_agent() {
     local log=$results/agent-publish.txt warnings
     if ! can_be_native; then
-        echo "The native agent is skipped: clang and zlib1g-dev are needed."
+        printf 'skipped The native agent\n  It needs clang and zlib1g-dev.\n' >"$results/agent-publish.log"
         skipped=$((skipped + 1))
         return
     fi
@@ -34,7 +34,8 @@ test_demo() {
     # Published programs take less processor time. A long run tries the built ones, as a person does.
     local programs=''
     if [[ $size == usual ]] && can_be_native; then programs=${NANNY_TEST_PROGRAMS:-}; fi
-    CI='' NANNY_DEMO_PROGRAMS=$programs ./nanny demo >"$log-shown.txt" 2>&1 || code=$?
+    CI='' NANNY_DEMO_PROGRAMS=$programs timeout -k 30 "$stall_seconds" ./nanny demo >"$log-shown.txt" 2>&1 || code=$?
+    [[ $code -ne 124 ]] || echo "The demo was stopped after $(minutes "$stall_seconds")." >>"$log-shown.txt"
 
     # The transcript is that of --exit, which differs in its last line alone.
     if [[ $EUID -ne 0 && $code -eq 0 ]]; then
@@ -52,7 +53,7 @@ test_demo() {
     local strict='set -eu -o pipefail; curl() { command curl --fail-with-body "$@"; }; jq() { command jq -e "$@"; };'
     if [[ $code -eq 0 ]] &&
         url=$(sed -n 's/^Running. The server is at //p' "$log-shown.txt") password=$(sed -n 's/^  password *//p' "$log-shown.txt") \
-            bash -c "$strict . deploy/examples/api.sh" >"$log-examples.txt" 2>&1 &&
+            timeout -k 30 "$stall_seconds" bash -c "$strict . deploy/examples/api.sh" >"$log-examples.txt" 2>&1 &&
         grep -q '"status": "succeeded"' "$log-examples.txt"; then
         echo "passed The examples in deploy/examples/api.sh work"
         good=$((good + 1))

@@ -2,12 +2,13 @@
 # What --failed and --resume know about earlier runs. A part of ./nanny.
 #
 # Each selection of tests has a directory with a file for each project, to which tests/Sizes/ClassRecorder.cs appends lines of
-# "started|passed|failed|skipped CLASS TESTS SOURCES". The last line of a class counts, and the class * stands for a whole project.
+# "waiting|started|passed|failed|skipped CLASS TESTS SOURCES". The last line of a class counts, and the class * stands for a whole project.
+# An empty file means that the project never started, so one that ends without any class gets "ended *".
 # --resume turns earlier failures into "retry CLASS", so that --failed still finds them after an interruption.
 
 all_records=artifacts/test-records
 
-# Sets records and sources. With --failed, it also drops the projects without a failure.
+# Sets records and sources. With --failed, it also drops the projects that have passed.
 open_records() {
     local project with_failures=()
     records=$PWD/$all_records/$(sha256sum <<<"$size $release_tier ${projects[*]} $filter" | cut -c 1-16)
@@ -31,7 +32,7 @@ open_records() {
 
 # Makes this the last run, unless a broader one has yet to pass. The file "unfinished" has the breadth of that run.
 remember_selection() {
-    local -A ranks=([quick]=0 [usual]=1 [long]=2)
+    local -A ranks=([check]=0 [quick]=0 [usual]=1 [long]=2)
     local breadth=$((${#projects[@]} * 3 + ${ranks[$size]}))
     [[ -n $filter ]] || breadth=$((breadth + 1000)) # broader than any run with a filter
     if ! is_last_run && [[ -e $all_records/unfinished && $breadth -lt $(<"$all_records/unfinished") ]]; then
@@ -48,7 +49,7 @@ record_success() { if [[ $rerun != failed ]] && is_last_run; then rm -f "$all_re
 
 # Everything that can invalidate a result. If git can't tell, the description matches no other.
 describe_sources() {
-    env | grep '^NANNY_' | sort || true
+    env | grep '^NANNY_' | grep -v '^NANNY_TEST_STALL_SECONDS=' | sort || true
     {
         git rev-parse HEAD && git diff --no-ext-diff --binary HEAD && git ls-files -z --others --exclude-standard | xargs -0r sha256sum --
     } 2>/dev/null || cat /proc/sys/kernel/random/uuid
@@ -56,8 +57,14 @@ describe_sources() {
 
 latest_records() { awk '{ last[$2] = $0 } END { for (class in last) print last[class] }' "$records/$1"; }
 
-# A class that started and never ended may be the one that hung or crashed.
-failed_classes() { latest_records "$1" | awk '$1 == "failed" || $1 == "started" || $1 == "retry" { print $2 }'; }
+# This includes the classes that never ended or never started, because nothing shows that they pass.
+failed_classes() {
+    [[ -s $records/$1 ]] || echo '*'
+    latest_records "$1" | awk '$1 ~ /^(failed|started|waiting|retry)$/ { print $2 }'
+}
+
+# list_classes PROJECT STATE
+list_classes() { latest_records "$1" | awk -v state="$2" '$1 == state { print $2 }' | sort; }
 
 # choose_classes PROJECT: sets class_filter to the options for its test program. NAME.earlier counts the tests that --resume leaves out.
 choose_classes() {
@@ -83,4 +90,5 @@ record_exit() {
     # A class that a complete run has not reached no longer exists.
     if [[ $rerun == resume && $2 == [028] ]]; then sed -i '/^retry /d' "$records/$1"; fi
     if [[ $2 -ne 0 && $2 -ne 8 && -z $(latest_records "$1" | awk '/^(failed|started) /') ]]; then echo 'failed *' >"$records/$1"; fi
+    [[ -s $records/$1 ]] || echo 'ended *' >"$records/$1"
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The tests: which of them run, in which order, and what came of them. A part of ./nanny.
+# The tests: which of them run, and in which order. A part of ./nanny.
 
 # The projects in the order in which they start, two at a time. The longest is first. Those with several silos come when it has ended:
 # under its load, silos that are starting could vote each other dead. Short ones are last, so that both rows end together.
@@ -11,6 +11,8 @@ early_projects=(Architecture Protocol Health Grains Domain Scenarios)
 # Those that have quick tests, in the order of --quick, and the one that has long tests alone.
 quick_projects=(Scenarios Grains Agent Silo Domain Api Protocol Health Architecture Lab)
 long_project=Chaos
+# Those of ./nanny check, which runs all of Architecture and the tests marked [Golden] of the others.
+check_projects=(Api Silo Architecture Deploy Protocol)
 # The release tier repeats the script tests with each awk: see run_tests.
 awk_runs=(Scripts-gawk Scripts-mawk Scripts-busybox)
 # The hosted CI's parallel jobs. Every other project is in the job "rest".
@@ -21,12 +23,13 @@ test_command() {
     read_test_options "$@"
     if [[ -n $rerun && ${#selection[@]} -eq 0 && -e $all_records/last ]]; then
         mapfile -t selection <"$all_records/last"
-        read_test_options "--$rerun" "${selection[@]}"
+        read_test_options "$@" "${selection[@]}"
     fi
+    if [[ $size == long ]]; then keep_files_on_disk; fi
     guarded "$@"
     passed=0 failed=0 skipped=0 began=$SECONDS
     need_sdk
-    trap end_compiler EXIT
+    trap 'end_compiler; repeat_lint_findings || true' EXIT
     # The tests start programs by the hundred, and none runs for so long that it would pay to watch how. Nor need what they compile be kept
     # from being written: that takes a tenth of a start.
     export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
@@ -34,10 +37,11 @@ test_command() {
     export DOTNET_ThreadPool_UnfairSemaphoreSpinLimit=0
     export NANNY_TEST_SIZE=$size
     if [[ -n $release_tier ]] && has Scripts; then projects+=("${awk_runs[@]}") queue+=("${awk_runs[@]}"); fi
+    choose_stall_limit
     open_records
-    rm -rf "$results"
-    mkdir -p "$results"
+    clear_results
     if [[ $size == quick ]]; then queue=("${quick_projects[@]}") early_projects=(); fi
+    if [[ $size == check ]]; then queue=("${check_projects[@]}") early_projects=(); fi
     if [[ $size != long ]]; then keep_files_in_memory; fi
 
     build_tests
@@ -56,15 +60,16 @@ test_command() {
     count_up
 }
 
-# Sets size (quick, usual or long), release_tier, filter, projects, rerun (failed or resume), and selection (all other arguments).
+# Sets size (check, quick, usual or long), release_tier, filter, projects, rerun (failed or resume), after_lint, and selection (all other
+# arguments).
 read_test_options() {
-    size=usual release_tier='' filter='' projects=() rerun='' selection=()
+    size=usual release_tier='' filter='' projects=() rerun='' after_lint='' selection=()
     local project word only='' job='' words=()
-    for word in "$@"; do [[ $word == --failed || $word == --resume ]] || selection+=("$word"); done
+    for word in "$@"; do [[ $word == --@(failed|resume|after-lint) ]] || selection+=("$word"); done
     while [[ $# -gt 0 ]]; do
         case $1 in
-            --quick | --long | --release)
-                [[ $size == usual ]] || refuse "Choose one of --quick, --long and --release."
+            --check | --quick | --long | --release)
+                [[ $size == usual ]] || refuse "Choose one of --check, --quick, --long and --release."
                 size=${1#--}
                 if [[ $size == release ]]; then size=long release_tier=yes; fi
                 ;;
@@ -72,6 +77,7 @@ read_test_options() {
                 [[ -z $rerun ]] || refuse "Choose one of --failed and --resume."
                 rerun=${1#--}
                 ;;
+            --after-lint) after_lint=yes ;;
             --job)
                 [[ " ${job_of[*]} rest " == *" ${2:-} "* ]] || refuse "--job must be end-to-end, server or rest."
                 job=$2
@@ -106,6 +112,8 @@ read_test_options() {
         [[ -z $job || $job == "${job_of[$project]:-rest}" ]] || continue
         if [[ $size == quick && " ${quick_projects[*]} " != *" $project "* ]]; then
             [[ -z $only ]] || refuse "$project has no quick tests. Leave out --quick."
+        elif [[ $size == check && " ${check_projects[*]} " != *" $project "* ]]; then
+            [[ -z $only ]] || refuse "$project is not part of ./nanny check. Leave out --check."
         elif [[ $size != long && $project == "$long_project" ]]; then
             [[ -z $only ]] || refuse "$project has only long tests. Run: ./nanny test --long $project"
         elif [[ $project == Demo && -n $filter ]]; then
@@ -117,6 +125,28 @@ read_test_options() {
     [[ ${#projects[@]} -gt 0 ]] || refuse "There is no project $only. There are: ${queue[*]}"
 }
 
+# A rerun moves the logs of the run before it to run-1, run-2 and so on.
+clear_results() {
+    local earlier=1
+    if [[ -n $rerun && -d $results ]]; then
+        while [[ -e $results/run-$earlier ]]; do earlier=$((earlier + 1)); done
+        mkdir "$results/run-$earlier"
+        find "$results" -mindepth 1 -maxdepth 1 -not -name 'run-*' -exec mv -t "$results/run-$earlier" {} +
+        echo "The logs of the run before this one are in $results/run-$earlier."
+    else
+        rm -rf "$results"
+        mkdir -p "$results"
+    fi
+}
+
+# Sets stall_seconds: how long a project may go without finishing a test. A single long test can build a system and play for an hour.
+choose_stall_limit() {
+    stall_seconds=900
+    if [[ $size == long ]]; then stall_seconds=7200; fi
+    stall_seconds=${NANNY_TEST_STALL_SECONDS:-$stall_seconds}
+    [[ $stall_seconds =~ ^[1-9][0-9]{0,8}$ ]] || refuse "NANNY_TEST_STALL_SECONDS must be a number of seconds, such as 1800."
+}
+
 # Labs and databases make and remove many thousands of files, which is less work without a disk. They take about 2 GiB.
 # The guard unmounts it.
 keep_files_in_memory() {
@@ -125,7 +155,7 @@ keep_files_in_memory() {
     [[ $EUID -eq 0 && $free_gib -ge 8 ]] || return 0
     TMPDIR=$TMPDIR/m # short, because LXC's socket names have to fit a path below it
     mkdir -m 755 "$TMPDIR"
-    mount -t tmpfs -o mode=755 tmpfs "$TMPDIR" 2>/dev/null || true
+    mount -t tmpfs -o mode=755,size=6g tmpfs "$TMPDIR" 2>/dev/null || true
 }
 
 # Long tests of the agent boot Debian's kernel for amd64 under QEMU.
@@ -150,7 +180,13 @@ build_tests() {
         if [[ $project == Demo ]]; then paths+=("${demo_projects[@]}"); else paths+=("tests/$project.Tests/$project.Tests.csproj"); fi
     done
     say "Building"
-    if [[ $size == quick ]]; then
+    if [[ $size == check ]] && has Api Silo; then # they restore the releases' backups, at the time when those were made
+        need_servers postgresql-15
+        need_packages libfaketime
+    fi
+    # A build without analyzers would make the next lint compile these projects again, even if it compiles nothing itself.
+    if [[ $size == check && -n $after_lint && ! -e $lint_findings ]]; then checked=(); fi
+    if [[ $size == @(check|quick) ]]; then
         build_projects "${paths[@]}"
         return
     fi
@@ -186,7 +222,9 @@ build_tests() {
 
 # As they are delivered, programs start in a fraction of the time. That pays where a run starts many; the packages' tests need them.
 prepare_programs() {
-    if has EndToEnd || { [[ $size != quick && -z $filter ]] && has Api Chaos Dashboard Deploy Lab Silo; }; then publish_test_programs; fi
+    if has EndToEnd || { [[ $size == @(usual|long) && -z $filter ]] && has Api Chaos Dashboard Deploy Lab Silo; }; then
+        publish_test_programs
+    fi
     end_compiler # it goes on making itself faster, and keeps a gigabyte
     await_bases
 }
@@ -223,7 +261,8 @@ publish_test_programs() {
     local lab_build=$!
     # Much of these two takes one core, so they come while other work is left for the second.
     publish_built Ctl
-    if has EndToEnd && [[ -z $filter && $rerun != failed ]]; then test_agent; else build_agent; fi
+    # Without a record, the earlier run has ended before EndToEnd, possibly in test_agent.
+    if has EndToEnd && [[ -z $filter && ($rerun != failed || ! -s $records/EndToEnd) ]]; then test_agent; else build_agent; fi
     share_compiled_libraries
     build_server
     build_silo
@@ -246,14 +285,15 @@ run_row() {
 
 # Runs the tests of one project, built already. NAME.log says what came of each, and in a long run NAME.total how many there are.
 run_tests() {
-    local program=tests/${1%-*}.Tests/bin/Release/net10.0/NannyOrleans.${1%-*}.Tests files=$results/$1 chosen=() limit=1800
+    local program=tests/${1%-*}.Tests/bin/Release/net10.0/NannyOrleans.${1%-*}.Tests files=$results/$1 chosen=()
     case $size in
+        check)
+            chosen=(--filter-not-trait Size=Long)
+            [[ $1 == Architecture ]] || chosen+=(--filter-trait Kind=Golden)
+            ;;
         quick) chosen=(--filter-not-trait Size=Long Size=NotQuick) ;;
         usual) chosen=(--filter-not-trait Size=Long) ;;
-        long)
-            limit=14400
-            [[ -n $release_tier ]] || chosen=(--filter-not-trait Size=Release)
-            ;;
+        long) [[ -n $release_tier ]] || chosen=(--filter-not-trait Size=Release) ;;
     esac
     # gawk and dnf 5 are Fedora's tools. The plain run already has the long tests of apt with mawk, and those of apk with BusyBox.
     case $1 in
@@ -272,9 +312,29 @@ run_tests() {
     fi
     # The program itself: what `dotnet test` does around it costs as much as a small project's tests.
     # In a session of its own, which is what Linux gives a share of the processor to.
-    setsid timeout -k 30 "$limit" "$program" "${chosen[@]}" --progress off --ansi off --show-test-results all \
-        --show-stdout Failed --show-stderr Failed --show-slowest-tests 10 >"$files.log" 2>&1
+    env --default-signal=INT,QUIT setsid "$program" "${chosen[@]}" --progress off --ansi off --show-test-results all \
+        --show-stdout Failed --show-stderr Failed --show-slowest-tests 10 >"$files.log" 2>&1 &
+    local running=$!
+    stop_when_stalled "$1" "$running" &
+    wait "$running"
 }
+
+# stop_when_stalled PROJECT PID: it counts its own sleeps instead of reading the clock, so a machine that was suspended loses no time.
+stop_when_stalled() {
+    local idle=0 before=0 finished
+    while sleep 1 && kill -0 "$2" 2>/dev/null; do
+        idle=$((idle + 1))
+        ((idle % 10 == 0 || idle >= stall_seconds)) || continue
+        finished=$(count_finished_tests "$1")
+        [[ $finished -eq $before ]] || idle=0 before=$finished
+        ((idle >= stall_seconds)) || continue
+        describe_running_classes "$1" >"$results/$1.stalled"
+        kill -KILL -- "-$2" 2>/dev/null || true
+        return
+    done
+}
+
+count_finished_tests() { grep -acE '^(passed|failed|skipped) ' "$results/$1.log" || true; }
 
 # tune_runtime PROJECT: says how much .NET optimizes for its tests, and for the programs that they start.
 tune_runtime() {
@@ -317,7 +377,7 @@ progress_line() {
         if [[ -e $results/$project.code ]]; then
             ended=$((ended + 1))
         elif [[ -e $results/$project.log ]]; then
-            tests=$(grep -acE '^(passed|failed|skipped) ' "$results/$project.log" || true)
+            tests=$(count_finished_tests "$project")
             total=$(cat "$results/$project.total" 2>/dev/null || true)
             # Some tables are counted as one test until they run.
             if [[ $tests -lt ${total:-0} ]]; then running+="; $project $tests of $total tests"; else running+="; $project $tests tests"; fi
@@ -325,66 +385,3 @@ progress_line() {
     done
     echo "$(minutes $((SECONDS - began)))  $ended of ${#projects[@]} projects done$running"
 }
-
-# Adds up what the tests of one project came to.
-add_up() {
-    local log=$results/$1.log code=127 took=0 earlier=0 now missing
-    if [[ -e $results/$1.code ]]; then read -r code took <"$results/$1.code"; else touch "$log"; fi # without it never came that far
-    if [[ -e $results/$1.earlier ]]; then earlier=$(<"$results/$1.earlier"); fi
-    if [[ $code -eq 8 && $rerun != failed && (-n $filter || $earlier -gt 0) ]]; then # no test ran
-        [[ $earlier -gt 0 || $(counted skipped "$log") -gt 0 ]] || return 0 # the filter matches none of its tests
-        code=0
-    fi
-    now="$(counted succeeded "$log") passed, $(counted failed "$log") failed, $(counted skipped "$log") skipped"
-    if [[ $earlier -gt 0 ]]; then now="$now; $earlier passed earlier"; fi
-    passed=$((passed + earlier + $(counted succeeded "$log")))
-    failed=$((failed + $(counted failed "$log")))
-    skipped=$((skipped + $(counted skipped "$log")))
-    if [[ $code -ne 0 && $(counted failed "$log") -eq 0 ]]; then
-        failed=$((failed + 1))
-        now="$now; it exited with $code, which counts as one failure (see $log)"
-    fi
-    missing=$(failed_classes "$1" | paste -sd ' ')
-    if [[ $code -eq 0 && -n $missing ]]; then
-        failed=$((failed + 1))
-        now="$now; it counts as one failure that these classes did not run: $missing"
-    fi
-    echo "$1: $now ($(minutes "$took"))"
-    { grep -a -A 1 '^skipped ' "$log" || true; } | sed -n 's/^  */  skipped: /p' | sort -u
-}
-
-# The failed tests once more, each with the start of its message: of a long log people see the end.
-name_failures() {
-    local failures
-    failures=$(grep -ah -m 10 -A 12 '^failed ' "$results"/*.log | grep -av '^passed ' | cut -c 1-300 || true)
-    [[ -n $failures ]] || return 0
-    say "Failed tests (their whole output is in $results)"
-    echo "$failures"
-}
-
-# counted WORD LOG: a number of the summary that the test platform writes at the end; 0 when it did not come that far.
-counted() {
-    local number
-    number=$(sed -n "s/^ *$1: *\([0-9][0-9]*\)$/\1/p" "$2" | tail -n 1)
-    echo "${number:-0}"
-}
-
-# The last line of a test run, and its exit code. In CI everything a test needs is there: one that skips hides something.
-count_up() {
-    local code=0
-    [[ $failed -eq 0 && $passed -gt 0 ]] || code=1
-    if [[ $((passed + failed + skipped)) -eq 0 && -n $filter ]]; then
-        echo "No test has '$filter' in the name of its class or method. Large tests run only with --long."
-    fi
-    if [[ -n ${CI:-} && $skipped -gt 0 ]]; then
-        echo "In CI a skipped test is a failure."
-        code=1
-    fi
-    [[ $code -ne 0 ]] || record_success
-    if [[ $rerun == failed ]]; then echo "Only the classes that had failed were run. --resume runs the rest."; fi
-    echo "It took $(minutes $((SECONDS - began)))."
-    echo "$passed passed, $failed failed, $skipped skipped"
-    exit "$code"
-}
-
-minutes() { printf '%d:%02d min' $(($1 / 60)) $(($1 % 60)); }

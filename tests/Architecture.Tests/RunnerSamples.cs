@@ -5,10 +5,23 @@ public static class RunnerSamples
 {
     private static readonly string? Fault = Environment.GetEnvironmentVariable("SAMPLE_FAULT");
 
+    private static void CrashAt(string fault)
+    {
+        if (Fault == fault)
+        {
+            using var process = System.Diagnostics.Process.GetCurrentProcess();
+            process.Kill();
+        }
+    }
+
     public sealed class Steady
     {
         [Fact]
-        public void Passes() => Assert.NotEqual("all", Fault);
+        public void Passes()
+        {
+            CrashAt("early-crash");
+            Assert.NotEqual("all", Fault);
+        }
     }
 
     [CollectionDefinition(nameof(RunnerSamples), DisableParallelization = true)] // so it runs last
@@ -26,12 +39,12 @@ public static class RunnerSamples
         public void Passes() => Assert.NotEqual("all", Fault);
 
         [Fact]
-        public void Meets_the_fault()
+        public async Task Meets_the_fault()
         {
-            if (Fault is "crash")
+            CrashAt("crash");
+            if (Fault is "hang")
             {
-                using var process = System.Diagnostics.Process.GetCurrentProcess();
-                process.Kill();
+                await new TaskCompletionSource().Task;
             }
 
             Assert.SkipWhen(Fault is "skip", "SAMPLE_FAULT asks for it.");

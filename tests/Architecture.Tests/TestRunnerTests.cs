@@ -7,8 +7,10 @@ namespace NannyOrleans.Architecture.Tests;
 public sealed class TestRunnerTests : IAsyncLifetime
 {
     private const string Samples = $"./nanny test --quick Architecture {nameof(RunnerSamples)}";
-    private const string Records =
-        """. tools/test.sh; . tools/test-records.sh; begin() { read_test_options "$@"; open_records >/dev/null; }""";
+    private const string Records = """
+        . tools/test.sh; . tools/test-records.sh; . tools/test-results.sh
+        begin() { read_test_options "$@"; open_records >/dev/null; }
+        """;
 
     private readonly DirectoryInfo clone = Directory.CreateTempSubdirectory("nanny-runner-");
 
@@ -29,12 +31,61 @@ public sealed class TestRunnerTests : IAsyncLifetime
     [Fact]
     public async Task A_failed_class_runs_again_alone_and_a_pass_only_counts_for_the_same_sources()
     {
-        await Expect(1, $"SAMPLE_FAULT=failure {Samples}");
+        var output = await Expect(1, $"SAMPLE_FAULT=failure {Samples}");
 
+        Assert.Matches(@"== Failed tests\n\S+Fragile.Meets_the_fault.*\nIt took.*\n2 passed, 1 failed, 0 skipped\n$", output);
         Assert.Matches("(?s)Only the classes that had failed.*\n2 passed, 0 failed", await Expect(0, "touch fix; ./nanny test --failed"));
         Assert.Contains("nothing was run", await Expect(1, "./nanny test --failed"));
         Assert.Contains("1 passed, 0 failed, 0 skipped; 2 passed earlier", await Expect(0, "./nanny test --resume"));
     }
+
+    [Fact]
+    public async Task After_a_crash_the_classes_that_never_started_run_too_and_the_first_log_is_kept()
+    {
+        Assert.Matches(@"These classes were running:\n  \S+Steady\n", await Expect(1, $"SAMPLE_FAULT=early-crash {Samples}"));
+
+        Assert.Contains("\n3 passed, 0 failed", await Expect(0, "./nanny test --failed"));
+        Assert.DoesNotContain("succeeded: 3", await Expect(0, "cat artifacts/tests/run-1/Architecture.log"));
+    }
+
+    [Fact]
+    public async Task A_project_that_never_started_has_not_passed() => Assert.Equal("Domain\n", await Expect(0, $$"""
+        {{Records}}; say() { :; }; queue=(Api Domain); rm -r tests
+        mkdir -p tests/Api.Tests; begin; record_exit Api 0; begin --failed; echo "${projects[*]}"
+        """));
+
+    [Fact]
+    public async Task The_end_of_a_run_names_the_skipped_tests_and_the_findings_of_lint()
+    {
+        const string FailLint = "mkdir artifacts; echo 'Shop.cs(1,1): error IDE0005' >artifacts/lint-findings.txt";
+
+        var output = await Expect(1, $"{FailLint}; SAMPLE_FAULT=skip {Samples} --after-lint");
+
+        Assert.Matches(@"== Skipped tests\nSAMPLE_FAULT asks for it.\n  \S+Fragile.Meets_the_fault", output);
+        Assert.Matches(@"== Lint has failed\n.*IDE0005\nIt took.*\n2 passed, 0 failed, 1 skipped\n$", output);
+        Assert.EndsWith("3 passed, 0 failed, 0 skipped\n", await Expect(1, $"{Samples} --after-lint"));
+    }
+
+    // Each sleep stands for a second, and a test finishes in every 15th of the first 90.
+    [Fact]
+    public async Task A_project_is_only_stopped_when_no_test_has_finished_for_the_whole_limit()
+    {
+        var output = await Expect(0, $$"""
+            {{Records}}; begin Api; clear_results; stall_seconds=20; echo 'started Slow 0 now' >"$records/Api"; : >$results/Api.log
+            set -m; sleep 1d >/dev/null 2>&1 & program=$!; set +m
+            seconds=0; sleep() { ((++seconds > 90 || seconds % 15)) || echo 'passed One' >>$results/Api.log; }
+            { stop_when_stalled Api $program; wait $program || echo "$? after $seconds"; } 2>/dev/null
+            cat $results/Api.stalled
+            """);
+
+        Assert.Equal("137 after 110\nThese classes were running:\n  Slow\n", output);
+    }
+
+    [Long]
+    [Fact]
+    public async Task A_hanging_test_is_stopped_and_named() => Assert.Matches(
+        @"Architecture was stopped after .* These classes were running:\n  \S+Fragile\n",
+        await Expect(1, $"NANNY_TEST_STALL_SECONDS=30 SAMPLE_FAULT=hang {Samples}"));
 
     [Long]
     [Theory]
@@ -60,7 +111,7 @@ public sealed class TestRunnerTests : IAsyncLifetime
 
         var output = await Expect(1, "sed -i s/Steady/OldName/ artifacts/test-records/*/Architecture; ./nanny test --failed");
 
-        Assert.Matches("not run: .*OldName", output);
+        Assert.Matches("not run:\n.*OldName", output);
         await Expect(0, "./nanny test --resume");
     }
 

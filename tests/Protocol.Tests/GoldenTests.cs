@@ -14,6 +14,7 @@ namespace NannyOrleans.Protocol.Tests;
 /// The wire's shapes as files: each is written exactly so, and read back to the same. An agent and a server of neighbouring releases meet
 /// here, so a file is added to, never changed.
 /// </summary>
+[Golden]
 public sealed class GoldenTests
 {
     private static readonly DateTimeOffset Noon = new(2026, 11, 23, 12, 0, 0, TimeSpan.Zero);

@@ -19,7 +19,18 @@ internal sealed class ClassRecorder(
     {
         var file = Environment.GetEnvironmentVariable(FileVariable);
         Environment.SetEnvironmentVariable(FileVariable, null); // Some tests start a test program themselves.
-        return file is null ? next : new ClassRecorder(next, tests, file, cancellationToken);
+        if (file is null)
+        {
+            return next;
+        }
+
+        var recorder = new ClassRecorder(next, tests, file, cancellationToken);
+        foreach (var waiting in recorder.classes)
+        {
+            recorder.Record("waiting", waiting.Key);
+        }
+
+        return recorder;
     }
 
     public bool OnMessage(IMessageSinkMessage message)

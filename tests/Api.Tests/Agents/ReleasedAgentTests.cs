@@ -10,6 +10,7 @@ namespace NannyOrleans.Api.Tests.Agents;
 /// what it was sent and understood is in each job of today.
 /// </summary>
 [NotQuick]
+[Golden]
 public sealed partial class ReleasedAgentTests(SharedServer shared)
 {
     private const string FromServer = "< ";

@@ -15,6 +15,7 @@ public sealed class AlertTests
 {
     [Fact]
     [Long] // a server of its own; Scenarios has the rules of alerts, and TargetTests their route
+    [Golden]
     public async Task A_restart_that_waits_links_to_its_approval_and_alerts_are_seen_muted_and_measured()
     {
         await using var world = await Receivers.Start();

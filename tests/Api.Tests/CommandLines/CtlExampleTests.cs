@@ -5,6 +5,7 @@ using NannyOrleans.Ctl.Typos;
 namespace NannyOrleans.Api.Tests.CommandLines;
 
 /// <summary>The <c>nannyctl</c> commands in messages, and in the <c>sh</c> blocks of all Markdown files, whether run or not.</summary>
+[Golden]
 public sealed partial class CtlExampleTests
 {
     // Quoted or not, up to a space or one of the shell's operators. "2>" is no word.

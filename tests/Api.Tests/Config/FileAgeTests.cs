@@ -8,6 +8,7 @@ using NannyOrleans.Domain.Schedules;
 namespace NannyOrleans.Api.Tests.Config;
 
 /// <summary>Which settings an older file leaves alone.</summary>
+[Golden]
 public sealed class FileAgeTests
 {
     private const string Stored = """

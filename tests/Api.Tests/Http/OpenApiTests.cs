@@ -5,6 +5,7 @@ namespace NannyOrleans.Api.Tests.Http;
 
 /// <summary>What the OpenAPI document tells people and generators of clients.</summary>
 [NotQuick]
+[Golden]
 public sealed class OpenApiTests(SharedServer shared)
 {
     [Fact]

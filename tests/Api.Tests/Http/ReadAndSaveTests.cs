@@ -14,6 +14,7 @@ namespace NannyOrleans.Api.Tests.Http;
 
 /// <summary>A program of any release reads a thing, changes one field and saves it. Nothing else changes.</summary>
 [NotQuick]
+[Golden]
 public sealed class ReadAndSaveTests(SharedServer shared)
 {
     private const string Targets = "/api/notifications/targets/{name}";

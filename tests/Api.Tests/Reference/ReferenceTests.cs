@@ -5,6 +5,7 @@ namespace NannyOrleans.Api.Tests.Reference;
 
 /// <summary>The pages in <c>docs/reference</c> say what the code says. <c>./nanny reference</c> has these tests write them.</summary>
 [NotQuick]
+[Golden]
 public sealed class ReferenceTests(SharedServer shared)
 {
     [Theory]

@@ -10,6 +10,7 @@ namespace NannyOrleans.Silo.Tests.History;
 public sealed partial class GrowthTests
 {
     [Fact]
+    [Golden]
     public async Task Every_table_has_a_stated_ceiling()
     {
         using var data = new DataDirectory();
@@ -42,6 +43,7 @@ public sealed partial class GrowthTests
     }
 
     [Fact]
+    [Golden]
     public void Every_grain_state_has_a_stated_ceiling()
     {
         var parameters = typeof(IFleetGrain).Assembly.GetTypes()

@@ -13,6 +13,7 @@ namespace NannyOrleans.Silo.Tests.Notifications;
 /// Sends the notifications of a release's webhook payloads again. In its report, the guest inbox is down and tickets was repaired, but
 /// only tickets has an alert, because the outage had already been sent.
 /// </summary>
+[Golden]
 public sealed class ReleasedWebhookTests
 {
     private const string Dashboard = "http://127.0.0.1:8650";

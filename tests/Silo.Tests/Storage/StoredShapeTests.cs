@@ -14,6 +14,7 @@ namespace NannyOrleans.Silo.Tests.Storage;
 /// What lies in the databases, as files. A release reads what every one before it has stored, so a file is never changed: a state that
 /// gains a field gets a second file beside the first (<c>node-state.2.json</c>).
 /// </summary>
+[Golden]
 public sealed class StoredShapeTests(SharedSilo shared)
 {
     private static readonly string Golden = Path.Combine(AppContext.BaseDirectory, "Golden", "stored");
