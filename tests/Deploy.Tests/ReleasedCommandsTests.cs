@@ -5,6 +5,7 @@ namespace NannyOrleans.Deploy.Tests;
 /// <summary>
 /// Scripts that were written for a release go on working: commands, arguments and options are added to, and none is needed that was not.
 /// </summary>
+[Golden]
 public sealed partial class ReleasedCommandsTests
 {
     private const string Needed = " (REQUIRED)";
@@ -20,6 +21,8 @@ public sealed partial class ReleasedCommandsTests
     [InlineData("Agent", "nannyagent.0.1.0-05759771.txt")]
     [InlineData("Ctl", "nannyctl.0.1.0-6d53e13e.txt")]
     [InlineData("Agent", "nannyagent.0.1.0-6d53e13e.txt")]
+    [InlineData("Ctl", "nannyctl.0.1.0-dea34aef.txt")]
+    [InlineData("Agent", "nannyagent.0.1.0-dea34aef.txt")]
     public async Task Commands_of_a_release_take_what_they_took_and_need_no_more(string project, string help)
     {
         var released = Shape(

@@ -9,6 +9,7 @@ using NannyOrleans.Domain.Operations;
 namespace NannyOrleans.Api.Tests.Dashboard;
 
 /// <summary>What the server makes of the manual's files, and what its search finds.</summary>
+[Golden]
 public sealed partial class ManualTests
 {
     private static readonly Lazy<Dictionary<string, string>> Drawn =
@@ -81,6 +82,7 @@ public sealed partial class ManualTests
     [Theory]
     [InlineData("0.1.0-05759771.txt")]
     [InlineData("0.1.0-6d53e13e.txt")]
+    [InlineData("0.1.0-dea34aef.txt")]
     public void Each_released_address_still_has_its_place(string release)
     {
         var released = File.ReadAllLines(Path.Combine(BuiltProgram.Repository, "tests", "Golden", "help", release));

@@ -6,6 +6,7 @@ namespace NannyOrleans.Api.Tests.Http;
 
 /// <summary>Programs written for a release go on working: the API only grows.</summary>
 [NotQuick]
+[Golden]
 public sealed class ReleasedApiTests(SharedServer shared)
 {
     private const string Needed = " must be there";
@@ -16,6 +17,7 @@ public sealed class ReleasedApiTests(SharedServer shared)
     [InlineData("0.1.0-83b182da.txt")]
     [InlineData("0.1.0-05759771.txt")]
     [InlineData("0.1.0-6d53e13e.txt")]
+    [InlineData("0.1.0-dea34aef.txt")]
     public async Task Routes_parameters_fields_and_values_of_a_release_are_there_and_requests_need_no_more(string release)
     {
         var file = Path.Combine(AppContext.BaseDirectory, "Golden", "api", release);

@@ -9,7 +9,7 @@ namespace NannyOrleans.Api.Tests.Upgrades;
 [Long]
 public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
 {
-    private const string Before = "6d53e13e";
+    private const string Before = "dea34aef";
     private const string Up = "Application started";
     private const string TakenOver = "Older releases no longer start on this data";
     private const string Refused = "A newer release of NannyOrleans has taken over this data";

@@ -13,6 +13,7 @@ public sealed partial class ReleaseUpgradeTests
     [InlineData("83b182da")]
     [InlineData("05759771")]
     [InlineData("6d53e13e")]
+    [InlineData("dea34aef")]
     public async Task Nannyctl_and_agents_of_a_release_check_protect_and_roll_with_the_new_server(string commit)
     {
         Cluster.NeedContainers();
@@ -59,6 +60,7 @@ public sealed partial class ReleaseUpgradeTests
     [InlineData("83b182da")]
     [InlineData("05759771")]
     [InlineData("6d53e13e")]
+    [InlineData("dea34aef")]
     public async Task A_stored_schedule_freeze_and_protection_do_the_same_before_and_after_the_upgrade(string commit)
     {
         Cluster.NeedContainers();

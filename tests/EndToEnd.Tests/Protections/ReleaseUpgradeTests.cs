@@ -11,6 +11,7 @@ public sealed partial class ReleaseUpgradeTests
     [InlineData("83b182da")]
     [InlineData("05759771")]
     [InlineData("6d53e13e")]
+    [InlineData("dea34aef")]
     public async Task A_protected_update_and_one_that_waits_for_its_group_end_under_the_new_server(string commit)
     {
         Cluster.NeedContainers();

@@ -17,7 +17,7 @@ public sealed partial class ReleasedDataTests
     [Fact]
     public async Task Each_csv_begins_with_the_columns_that_it_had()
     {
-        var server = await last.Server();
+        var server = await full.Server();
         var moved = new List<string>();
         foreach (var (list, header) in GoldenHeaders())
         {
@@ -34,7 +34,7 @@ public sealed partial class ReleasedDataTests
     [Fact]
     public async Task Each_list_of_nannyctl_has_a_golden_header()
     {
-        var (_, manual) = await (await last.Server()).Ctl("[manual]");
+        var (_, manual) = await (await full.Server()).Ctl("[manual]");
         var helps = $"\n{string.Join('\n', manual)}".Split("\n== ");
         var lists = helps.Where(help => help.Contains("--output <FORM>")).Select(help => help.Split('\n')[0]).ToArray();
         var golden = GoldenHeaders().Select(line => $"{line.List} ").ToArray();

@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using NannyOrleans.Tests.Postgres;
@@ -6,16 +7,23 @@ namespace NannyOrleans.Silo.Tests.Backups;
 
 /// <summary>What a server of a release has stored opens whole: its backup is restored and started, and says what that server said.</summary>
 [NotQuick]
-public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelease last) : IClassFixture<LastRelease>
+[Golden]
+public sealed partial class ReleasedDataTests(SharedPostgres postgres, FullRelease full) : IClassFixture<FullRelease>
 {
+    private const string Newest = "0.1.0-dea34aef";
+    private const string NewestPassword = "fCsCingStEjjM4yEGA4g";
+    private const string NewestTime = "2027-01-03 16:38:00";
+
     /// <summary>What hosts say of the present, and these are not there; and the scripts, which each release has of its own.</summary>
     private static readonly string[] OfThePresent = ["agents", "clusters", "scripts"];
 
     [Theory] // of installations that were made for this and thrown away
     [InlineData("0.1.0-38e5b6a", "syiMXWkZZiRLgAGxhwc5", "2026-12-19 12:00:00", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("0.1.0-38e5b6a-postgres", "t8aZU9yTcfbRSQz29uJt", "2026-12-24 12:00:00", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("0.1.0-38e5b6a-postgres", "t8aZU9yTcfbRSQz29uJt", "2026-12-24 12:00:00")]
     [InlineData("0.1.0-990dc8d", "h53T7e6ZsJEGMcxZktHw", "2026-12-25 22:38:00", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("0.1.0-990dc8d-postgres", "h53T7e6ZsJEGMcxZktHw", "2026-12-25 22:38:00", "0.1.0-990dc8d")]
+    [InlineData(
+        "0.1.0-990dc8d-postgres", "h53T7e6ZsJEGMcxZktHw", "2026-12-25 22:38:00", "0.1.0-990dc8d",
+        Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("0.1.0-83b182da", "h53T7e6ZsJEGMcxZktHw", "2026-12-29 03:52:00", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData(
         "0.1.0-83b182da-postgres", "h53T7e6ZsJEGMcxZktHw", "2026-12-29 03:52:00", "0.1.0-83b182da",
@@ -25,7 +33,8 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
         "0.1.0-05759771-postgres", "h53T7e6ZsJEGMcxZktHw", "2026-12-31 19:09:00", "0.1.0-05759771",
         Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData(
-        "0.1.0-6d53e13e-postgres", LastRelease.Password, LastRelease.Time, LastRelease.Name, Traits = [TestSize.Trait, TestSize.Long])]
+        "0.1.0-6d53e13e-postgres", FullRelease.Password, FullRelease.Time, FullRelease.Name, Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData($"{Newest}-postgres", NewestPassword, NewestTime, Newest, Traits = [TestSize.Trait, TestSize.Long])]
     public async Task A_backup_of_a_release_says_what_its_server_said(
         string release, string password, string time, string? answersOf = null)
     {
@@ -42,16 +51,35 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, LastRelea
     }
 
     [Fact]
-    public async Task The_backup_of_the_last_release_says_what_its_server_said() =>
-        await AssertSaysWhatWasSaid(await last.Server(), LastRelease.Name);
+    public async Task The_backup_of_the_full_release_says_what_its_server_said() =>
+        await AssertSaysWhatWasSaid(await full.Server(), FullRelease.Name);
 
     [Fact]
-    public async Task The_schedules_of_the_last_release_select_the_same_machines() =>
-        await AssertSelectsSameMachines(await last.Server(), LastRelease.Name);
+    public async Task The_schedules_of_the_full_release_select_the_same_machines() =>
+        await AssertSelectsSameMachines(await full.Server(), FullRelease.Name);
 
     [Fact]
-    public async Task The_export_of_the_last_release_applies_to_its_data_without_a_difference() =>
-        await AssertExportChangesNothing(await last.Server(), LastRelease.Name);
+    public async Task The_export_of_the_full_release_applies_to_its_data_without_a_difference() =>
+        await AssertExportChangesNothing(await full.Server(), FullRelease.Name);
+
+    [Fact]
+    public async Task The_newest_release_opens_whole_and_its_export_leaves_later_settings_alone()
+    {
+        await using var server = new RestoredRelease();
+        await server.Start(Newest, NewestPassword, NewestTime, database: string.Empty);
+
+        // The released way to accept everything must leave a declined offer alone, and those that were added since.
+        (await server.Client.PostAsJsonAsync("/api/coverage", new JsonObject { ["update"] = true })).EnsureSuccessStatusCode();
+        await AssertSaysWhatWasSaid(server, Newest);
+        await AssertSelectsSameMachines(server, Newest);
+        await AssertExportChangesNothing(server, Newest);
+
+        var protection = (await server.Get("protections"))[0]!["spec"]!.DeepClone();
+        protection["block_bad_versions"] = true;
+        (await server.Client.PutAsJsonAsync("/api/protections/default", protection)).EnsureSuccessStatusCode();
+        Assert.True((bool)(await server.Get("protections"))[0]!["spec"]!["block_bad_versions"]!);
+        await AssertExportChangesNothing(server, Newest);
+    }
 
     private static async Task AssertSelectsSameMachines(RestoredRelease server, string release)
     {

@@ -89,8 +89,8 @@ internal sealed class RestoredRelease : IAsyncDisposable
     }
 }
 
-/// <summary>One server on the data of the last release, started for the first test that asks. Its tests change no setting.</summary>
-public sealed class LastRelease : IAsyncDisposable
+/// <summary>One server on the released data that uses the most features, started when a test asks. Its tests change no setting.</summary>
+public sealed class FullRelease : IAsyncDisposable
 {
     public const string Name = "0.1.0-6d53e13e";
     public const string Password = "h53T7e6ZsJEGMcxZktHw";

@@ -15,6 +15,7 @@ namespace NannyOrleans.Silo.Tests.Shapes;
 /// For one release silos, Api and agents of two versions work side by side (docs/development/compatibility.md). What a release can call, and each name by which
 /// it sends something, is written down in <c>Golden/calls</c> when it is made; the next ones add to it.
 /// </summary>
+[Golden]
 public sealed class MixedReleasesTests(SharedSilo shared)
 {
     private static readonly string Golden = Path.Combine(AppContext.BaseDirectory, "Golden", "calls");
@@ -32,7 +33,7 @@ public sealed class MixedReleasesTests(SharedSilo shared)
         [typeof(UpdateWatch)] = "Domain.Guests.Aftercare",
     };
 
-    public static TheoryData<string> Releases => ["0.1.0", "0.1.0-83b182da", "0.1.0-05759771", "0.1.0-6d53e13e"];
+    public static TheoryData<string> Releases => ["0.1.0", "0.1.0-83b182da", "0.1.0-05759771", "0.1.0-6d53e13e", "0.1.0-dea34aef"];
 
     public static TheoryData<string> Names => [.. Stored.Samples.Keys];
 
