@@ -31,6 +31,9 @@ internal sealed record TableUpdate(string Name, UpdateEnd Ends, string Script)
     /// <summary>A command that succeeds in the guest while its service works.</summary>
     public string Works { get; init; } = "answers 8080";
 
+    /// <summary>A part of the failure's message, where another fault could lead to the same end.</summary>
+    public string Symptom { get; init; } = string.Empty;
+
     /// <summary>What makes a guest well again that was reported; null for one that stays worse.</summary>
     public string? Cure { get; init; }
 }
@@ -236,7 +239,10 @@ internal static class UpdateTable
         new("MariaDB refuses all clients", Reported, """
             DEBIAN_FRONTEND=noninteractive apt-get -qy install /srv/mariadb/*.deb >/dev/null; real mariadb 3306
             update tuning 'printf "[mysqld]\nskip-name-resolve\n" >/etc/mysql/conf.d/x.cnf; systemctl restart mariadb'
-            """),
+            """)
+        {
+            Symptom = "refuses clients with code 1130",
+        },
         new("ssh gets a broken configuration", RolledBack,
             "await answers 22; ship hardening /etc/ssh/sshd_config.d/x.conf x 'systemctl restart ssh; :'")
         {

@@ -66,6 +66,7 @@ public sealed class UpdateTableTests(ITestOutputHelper output) : IAsyncLifetime
         var first = await Until(() => lab.Server.Get($"/api/patches/{id}"), one => one["completed_at"] is not null, "its update");
         var end = await EndOf(first, vmid);
         Assert.True(update.Ends.HasFlag(end), $"{end}: {first["failure"]} {first["warnings"]} {await Aftercare(vmid)}");
+        Assert.Contains(update.Symptom, $"{first["failure"]?["message"]}", StringComparison.Ordinal);
         Assert.NotEmpty(first["evidence"]!["snapshot"]!["name"]!.ToString());
         var second = await SecondNight(update, vmid, end, first);
         await lab.Pct("stop", $"{vmid}");
