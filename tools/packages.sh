@@ -102,7 +102,7 @@ known_vulnerabilities() {
     if ! said=$({ timeout 60 dotnet restore "$work/known.csproj" --nologo --verbosity quiet && timeout 60 dotnet list "$work/known.csproj" package --vulnerable; } 2>&1); then
         echo "Not checked: $known $version, of which a vulnerability is known, could not be looked up: $(tail -n 1 <<<"$said")"
     elif ! grep -q "$found" <<<"$said"; then
-        echo "Not checked: the package source has no word of vulnerabilities, not even of $known $version (GHSA-5crp-9r3c-p9vr)."
+        echo "Not checked: the package source lists no vulnerabilities, not even for $known $version (GHSA-5crp-9r3c-p9vr)."
     elif ! said=$(timeout 120 dotnet list "$solution" package --vulnerable --include-transitive 2>&1); then
         echo "Not checked: $(tail -n 1 <<<"$said")"
     elif grep -q "$found" <<<"$said"; then

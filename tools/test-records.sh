@@ -36,7 +36,8 @@ remember_selection() {
     local breadth=$((${#projects[@]} * 3 + ${ranks[$size]}))
     [[ -n $filter ]] || breadth=$((breadth + 1000)) # broader than any run with a filter
     if ! is_last_run && [[ -e $all_records/unfinished && $breadth -lt $(<"$all_records/unfinished") ]]; then
-        echo "On their own, --failed and --resume still continue: ./nanny test $(paste -sd ' ' "$all_records/last")"
+        echo "Without other arguments, --failed and --resume will continue an earlier, broader run that has not passed yet:"
+        echo "  ./nanny test $(paste -sd ' ' "$all_records/last")"
         return
     fi
     print_selection >"$all_records/last"

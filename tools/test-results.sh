@@ -3,7 +3,7 @@
 
 # Adds up what the tests of one project came to.
 add_up() {
-    local log=$results/$1.log code=127 took=0 earlier=0 now missing
+    local log=$results/$1.log code=127 took=0 earlier=0 now missing reason=''
     if [[ -e $results/$1.code ]]; then read -r code took <"$results/$1.code"; else touch "$log"; fi # without it never came that far
     if [[ -e $results/$1.earlier ]]; then earlier=$(<"$results/$1.earlier"); fi
     missing=$(failed_classes "$1" | sort | sed 's/^/  /')
@@ -17,19 +17,19 @@ add_up() {
     failed=$((failed + $(counted failed "$log")))
     skipped=$((skipped + $(counted skipped "$log")))
     if [[ -e $results/$1.stalled ]]; then
-        fail_project "$1" "was stopped after $(minutes "$stall_seconds") without a finished test. $(<"$results/$1.stalled")"
+        reason="was stopped after $(minutes "$stall_seconds") without a finished test (see $log; NANNY_TEST_STALL_SECONDS sets the limit)."
+        reason+=" $(<"$results/$1.stalled")"
     elif [[ $code -ne 0 && $(counted failed "$log") -eq 0 ]]; then
-        fail_project "$1" "exited with $code (see $log). $(describe_running_classes "$1")"
+        reason="exited with $code (see $log). $(describe_running_classes "$1")"
     elif [[ $code -eq 0 && -n $missing ]]; then
-        fail_project "$1" "has not passed, because these classes did not run:"$'\n'"$missing"
+        reason="has not passed, because these classes did not run:"$'\n'"$missing"
+    fi
+    if [[ -n $reason ]]; then
+        failed=$((failed + 1))
+        now="did not finish, which counts as one failure"
+        echo "$1 $reason" >>"$results/unfinished.txt"
     fi
     echo "$1: $now ($(minutes "$took"))"
-}
-
-# fail_project PROJECT REASON: counts as one failure, which no test accounts for.
-fail_project() {
-    failed=$((failed + 1))
-    echo "$1 $2" >>"$results/unfinished.txt"
 }
 
 describe_running_classes() {
@@ -102,7 +102,9 @@ count_up() {
     fi
     [[ $code -ne 0 ]] || record_success
     repeat_lint_findings || code=1
-    if [[ $rerun == failed ]]; then echo "Only the classes that had failed or had not run were run. --resume runs the rest."; fi
+    if [[ $rerun == failed ]]; then
+        echo "Only the classes that had failed or had not run were run. --resume repeats those that passed before your last change."
+    fi
     echo "It took $(minutes $((SECONDS - began)))."
     echo "$passed passed, $failed failed, $skipped skipped"
     exit "$code"

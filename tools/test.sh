@@ -316,7 +316,7 @@ run_tests() {
         --show-stdout Failed --show-stderr Failed --show-slowest-tests 10 >"$files.log" 2>&1 &
     local running=$!
     stop_when_stalled "$1" "$running" &
-    wait "$running"
+    wait "$running" 2>/dev/null # without bash's own "Killed" line
 }
 
 # stop_when_stalled PROJECT PID: it counts its own sleeps instead of reading the clock, so a machine that was suspended loses no time.

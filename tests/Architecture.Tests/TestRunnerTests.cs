@@ -83,9 +83,14 @@ public sealed class TestRunnerTests : IAsyncLifetime
 
     [Long]
     [Fact]
-    public async Task A_hanging_test_is_stopped_and_named() => Assert.Matches(
-        @"Architecture was stopped after .* These classes were running:\n  \S+Fragile\n",
-        await Expect(1, $"NANNY_TEST_STALL_SECONDS=30 SAMPLE_FAULT=hang {Samples}"));
+    public async Task A_hanging_test_is_stopped_and_named()
+    {
+        var output = await Expect(1, $"NANNY_TEST_STALL_SECONDS=30 SAMPLE_FAULT=hang {Samples}");
+
+        Assert.Matches(@"Architecture was stopped after .*Architecture.log.* These classes were running:\n  \S+Fragile\n", output);
+        Assert.Contains("Architecture: did not finish", output);
+        Assert.DoesNotContain("Killed", output);
+    }
 
     [Long]
     [Theory]

@@ -87,8 +87,13 @@ public sealed partial class ManualTests
     {
         var released = File.ReadAllLines(Path.Combine(BuiltProgram.Repository, "tests", "Golden", "help", release));
 
+        var lost = string.Join(", ", released.Where(address => !Exists(address)));
+
         Assert.NotEmpty(released);
-        Assert.Empty(released.Where(address => !Exists(address)).ToArray());
+        Assert.True(
+            lost is "",
+            $"These released addresses lead nowhere: {lost}. Restore the heading or table row, or keep its anchor as "
+            + "\"Renaming a heading\" in docs/development/testing.md describes.");
     }
 
     [Theory]

@@ -35,7 +35,7 @@ public sealed class ReferenceTests(SharedServer shared)
         }
 
         var isCurrent = File.Exists(path) && File.ReadAllText(path) == page.ToString();
-        Assert.True(isCurrent, $"docs/reference/{name}.md is not what the code says. Run: ./nanny reference");
+        Assert.True(isCurrent, $"docs/reference/{name}.md is out of date. Run: ./nanny reference");
     }
 
     [Fact] // The page is read from the sources, so a new way to declare a metric could be missed.
