@@ -4,11 +4,12 @@ namespace NannyOrleans.Bench.Applications;
 internal sealed record Arguments
 {
     public static string Usage => $"""
-        Usage: ./nanny bench applications [--cases NAME,...] [--programs DIR] [--against DIR] [--keep DIR]
+        Usage: ./nanny bench applications [--cases NAME,...] [--programs DIR] [--against DIR] [--keep DIR] [--downtime]
 
         Upgrades real applications while clients write to them, and judges the result from outside. All chosen cases share one lab.
         --programs takes the published programs from another artifacts directory. --against first plays the same cases with the
-        programs of a baseline, and compares the two builds. --keep saves the logs.
+        programs of a baseline, and compares the two builds. --keep saves the logs. --downtime plays only the good upgrades,
+        each with and without isolation, and compares their outages.
 
         Cases:
           {string.Join("\n  ", Cases.All.Select(upgrade => upgrade.Name))}
@@ -23,11 +24,14 @@ internal sealed record Arguments
     /// <summary>The directory for the logs; null to discard them.</summary>
     public string? Keep { get; private init; }
 
+    /// <summary>True to measure the extra downtime of an isolation.</summary>
+    public bool MeasuresDowntime { get; private init; }
+
     /// <summary>Returns null for an unknown option or case, and for a directory without programs.</summary>
     public static Arguments? Parse(string[] words)
     {
-        var arguments = new Arguments();
-        foreach (var pair in words.Chunk(2))
+        var arguments = new Arguments { MeasuresDowntime = words.Contains("--downtime") };
+        foreach (var pair in words.Where(word => word is not "--downtime").Chunk(2))
         {
             arguments = pair switch
             {
@@ -43,7 +47,7 @@ internal sealed record Arguments
             }
         }
 
-        return arguments;
+        return arguments.MeasuresDowntime ? arguments with { Chosen = Cases.AddLiveCopies(arguments.Chosen) } : arguments;
     }
 
     private static List<Case>? FindCases(string[] names)

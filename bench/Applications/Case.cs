@@ -40,6 +40,9 @@ internal sealed record Case(string Name, Application Application, string From, s
     /// <summary>A custom health check that the owner has added, as <c>--probe</c> takes it.</summary>
     public string? HealthCheck { get; init; }
 
+    /// <summary>For a copy whose guest has isolation turned off, the name of the original case.</summary>
+    public string? LiveCopyOf { get; init; }
+
     /// <summary>The releases that the guest starts with, in the order of their installation.</summary>
     public IEnumerable<Release> Installed =>
         Neighbours.Append(new(Application, From, Channel)).OrderByDescending(release => release.Application.IsRuntime);

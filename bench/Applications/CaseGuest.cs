@@ -84,6 +84,11 @@ internal sealed class CaseGuest(Case planned, Guest guest, Site site)
             await product.RunCtl($"nannyctl protection set {guest} --probe '{upgrade.HealthCheck}'");
         }
 
+        if (upgrade.LiveCopyOf is not null)
+        {
+            await product.RunCtl($"nannyctl protection set {guest} --no-isolate");
+        }
+
         if (upgrade.Channel is not Channel.Command)
         {
             return;

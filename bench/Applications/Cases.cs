@@ -104,4 +104,11 @@ internal static class Cases
         new("rclone-good", Rclone, "1.61.1", "1.73.3", Channel.Command) { IsGood = true },
         new("valkey-good", Valkey, "9.0.3", "9.1.0", Channel.Image) { IsGood = true },
     ];
+
+    /// <summary>Follows each good upgrade with a copy that is updated live, so that both meet the same load.</summary>
+    public static List<Case> AddLiveCopies(IEnumerable<Case> cases) =>
+    [
+        .. cases.Where(upgrade => upgrade.IsGood).SelectMany(upgrade =>
+            new[] { upgrade, upgrade with { Name = $"{upgrade.Name.Split('-')[0]}-live", LiveCopyOf = upgrade.Name } }),
+    ];
 }

@@ -10,6 +10,11 @@ if (Arguments.Parse(args) is not { } arguments)
 var baseline = arguments.Baseline is null ? null : await Play("baseline", arguments.Baseline);
 var results = await Play("tested", arguments.Programs);
 Summary.NoteFigures(results, arguments.Chosen.Count);
+if (arguments.MeasuresDowntime)
+{
+    Summary.CompareDowntime(results);
+}
+
 if (baseline is not null)
 {
     Summary.Compare(baseline, results);
@@ -25,7 +30,7 @@ async Task<List<CaseResult>> Play(string name, Programs programs)
     try
     {
         Console.WriteLine($"{name} build: {(await Command.Run(programs.Ctl, "--version")).Trim()}");
-        var played = await new Round(folder, logs).Play(arguments.Chosen, programs);
+        var played = await new Round(folder, logs, arguments.MeasuresDowntime).Play(arguments.Chosen, programs);
         played.ForEach(result => Console.WriteLine(string.Join("\n    ", result.Describe())));
         return played;
     }

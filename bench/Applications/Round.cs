@@ -3,7 +3,7 @@ using System.Text.Json;
 namespace NannyOrleans.Bench.Applications;
 
 /// <summary>Plays cases with one build, as two runs of the weekly schedule in one lab.</summary>
-internal sealed class Round(string folder, string logs)
+internal sealed class Round(string folder, string logs, bool measuresDowntime)
 {
     public static readonly string ScriptFolder = $"{AppContext.BaseDirectory}/Scripts";
 
@@ -91,7 +91,10 @@ internal sealed class Round(string folder, string logs)
     {
         await site.Boot(Guest.Server);
         await Command.Run(site.Lab.BuildCommand(Guest.Server, Scripts.BuildCommand("set-up.sh", Guest.Server.Name)));
-        await site.RunShell(Guest.Server, $"systemctl set-environment NANNY_Silo__GuestJobsAtOnce={GuestsAtOnce}");
+
+        // Waiting for the processor would count as downtime.
+        var atOnce = measuresDowntime ? Environment.ProcessorCount : GuestsAtOnce;
+        await site.RunShell(Guest.Server, $"systemctl set-environment NANNY_Silo__GuestJobsAtOnce={atOnce}");
         await site.RunShell(Guest.Server, $"sh {CaseGuest.ScriptFolder}/guest.sh prepare_system && systemctl start nanny-api");
     }
 
@@ -116,13 +119,13 @@ internal sealed class Round(string folder, string logs)
 
         await product.WaitUntilIdle();
         var first = await PlayNight("first", product, clients, roster);
-        var next = await PlayNight("next", product, clients, roster);
+        var next = measuresDowntime ? null : await PlayNight("next", product, clients, roster);
         List<CaseResult> results = [];
         foreach (var guest in roster.Guests)
         {
             var needsRecovery = guest.Case.ErasesData && !first[guest].State.WasRolledBack;
             var recovery = needsRecovery ? await Recovery.RollBack(guest, site, product, logs) : null;
-            results.Add(first[guest] with { NextNight = next[guest], Recovery = recovery });
+            results.Add(first[guest] with { NextNight = next?[guest], Recovery = recovery });
         }
 
         await product.SaveState();

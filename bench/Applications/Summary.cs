@@ -37,6 +37,19 @@ internal static class Summary
         }
     }
 
+    /// <summary>Compares the outage of each isolated upgrade with that of its live copy.</summary>
+    public static void CompareDowntime(List<CaseResult> results)
+    {
+        var extras = results.Where(result => result.State.CanBeIsolated)
+            .Join(results, result => result.Case.Name, copy => copy.Case.LiveCopyOf, (one, copy) => one.OutageSeconds - copy.OutageSeconds)
+            .Order().ToList();
+        Console.WriteLine($"Extra downtime of the isolated upgrades: {string.Join(", ", extras.Select(extra => $"{extra:F0} s"))}");
+        if (extras.Count > 0)
+        {
+            Figures.AtMost("extra-downtime-median", (extras[(extras.Count - 1) / 2] + extras[extras.Count / 2]) / 2, "s", 20);
+        }
+    }
+
     public static void Compare(List<CaseResult> baseline, List<CaseResult> results)
     {
         var regressions = 0;

@@ -103,7 +103,7 @@ public sealed class HoldPageTests
         var shop = new StagedGuest("shop") { Updates = Updates };
         await staged.Fleet.AddCluster("home", new StagedHost("pve1", shop) { MoreCapabilities = [Capability.Reverts] });
         await staged.Fleet.Send(
-            "PUT", "/api/protections/default", """{"method":"snapshot","revert":true,"block_bad_versions":true}""");
+            "PUT", "/api/protections/default", """{"method":"snapshot","revert":true,"block_bad_versions":true,"isolate":true}""");
         await staged.Fleet.Send("POST", "/api/patches", """{"agent_id":"shop","mode":"apply"}""");
         var update = await staged.Fleet["pve1"].NextPatch();
         string[] none = [];

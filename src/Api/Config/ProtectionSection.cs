@@ -62,8 +62,7 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
     private static void NoteProblems(Entry entry)
     {
         var rest = entry.Fields.DeepClone().AsObject();
-        while (rest.Deserialize<Protection>(Fields.Json)!.FindProblemInRequest() is var (field, cure)
-            && entry.Errors.TryAdd(field, [cure]))
+        while (rest.Deserialize<Protection>(Fields.Json)!.Problem() is var (field, cure) && entry.Errors.TryAdd(field, [cure]))
         {
             rest.Remove(field);
         }

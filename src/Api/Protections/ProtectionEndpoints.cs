@@ -96,7 +96,7 @@ internal static class ProtectionEndpoints
         var (before, problem) = await Find(scope, stored, who, grains);
         body.KeepUnnamed(before?.Spec, notice);
         note.Detail = IAudited.WithDigests(JsonSerializer.Serialize(body.Value, ProtocolJson.Default.Protection));
-        if (body.Value.FindProblemInRequest() is var (field, cure))
+        if (body.Value.Problem() is var (field, cure))
         {
             return Problems.Invalid(new Dictionary<string, string[]> { [field] = [cure] });
         }

@@ -61,7 +61,7 @@ internal static class RevertEndpoints
         var options = await grains.ListRevertOptions(machine, clock.GetUtcNow());
         return TypedResults.Ok(new RepairsView(RepairSteps.List(machine, guest, policy), Array.ConvertAll(options, Describe))
         {
-            Isolation = machine.IsHost || policy.Isolate is not true ? null : await grains.DescribeIsolation(machine, policy, holdsServer),
+            Isolation = machine.IsHost ? null : await grains.DescribeIsolation(machine, policy, holdsServer),
         });
     }
 

@@ -95,6 +95,10 @@ internal static class PresetEndpoints
             var reverts = setup.Revert ? " A bad update is reverted where that is safe." : null;
             var blocks = setup.BlockBadVersions ? " An apt pin keeps unattended-upgrades from reinstalling a bad version." : null;
             changes.Add($"Each guest gets a snapshot before its update, or else a backup.{reverts}{blocks}");
+            if (setup.Isolate)
+            {
+                changes.Add("A guest is briefly unreachable while an application is updated, so that a bad version can be rolled back.");
+            }
         }
 
         kept.Add(plan.WarnIfUnprotected());

@@ -53,6 +53,11 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
             next = next with { BlockBadVersions = next.BlockBadVersions ?? true };
         }
 
+        if (setup.Isolate && isUpgraded)
+        {
+            next = next with { Isolate = next.Isolate ?? true };
+        }
+
         if (!setup.Revert || !isUpgraded)
         {
             next = next with { Revert = stored.Protections.GetValueOrDefault(All)?.Revert };
@@ -66,7 +71,7 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
     public async Task<ProblemHttpResult?> AcceptProtectionOffers(string[] accepted)
     {
         const string All = ProtectionScopes.Default;
-        var names = accepted.Intersect([OfferNames.Revert, OfferNames.BlockBadVersions]).ToArray();
+        var names = accepted.Intersect([OfferNames.Revert, OfferNames.BlockBadVersions, OfferNames.Isolate]).ToArray();
         if (names.Length is 0)
         {
             return null;
@@ -78,6 +83,7 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
         {
             Revert = names.Contains(OfferNames.Revert) ? true : stored.Revert,
             BlockBadVersions = names.Contains(OfferNames.BlockBadVersions) ? true : stored.BlockBadVersions,
+            Isolate = names.Contains(OfferNames.Isolate) ? true : stored.Isolate,
         };
         var detail = string.Join("; ", names.Select(name => $"{name}: not set -> true"));
         return await Store("put-protection", All, detail, () => groups.Protect(All, next));

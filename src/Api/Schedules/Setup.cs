@@ -15,6 +15,7 @@ internal sealed record Setup
         Protect = true,
         Revert = true,
         BlockBadVersions = true,
+        Isolate = true,
         NightlySecurity = true,
         NodeSecurity = true,
         RemoveOldKernels = true,
@@ -42,6 +43,9 @@ internal sealed record Setup
 
     /// <summary>True when <see cref="Protect"/> also keeps bad versions from unattended-upgrades.</summary>
     public bool BlockBadVersions { get; init; }
+
+    /// <summary>True when <see cref="Protect"/> also keeps clients out while an application is updated.</summary>
+    public bool Isolate { get; init; }
 
     public bool NightlySecurity { get; init; }
 
@@ -73,6 +77,7 @@ internal sealed record Setup
     {
         Revert = Revert && !OfferNames.IsDeclined(OfferNames.Revert, book),
         BlockBadVersions = BlockBadVersions && !OfferNames.IsDeclined(OfferNames.BlockBadVersions, book),
+        Isolate = Isolate && !OfferNames.IsDeclined(OfferNames.Isolate, book),
         NightlySecurity = NightlySecurity && !OfferNames.IsDeclined(OfferNames.Nightly, book),
         RemoveOldKernels = RemoveOldKernels && !OfferNames.IsDeclined(OfferNames.OldKernels, book),
         RemoveBadKernels = RemoveBadKernels && !OfferNames.IsDeclined(OfferNames.BadKernels, book),

@@ -268,7 +268,7 @@ public sealed record PatchRequest(string? AgentId = null, [property: Required] s
         {
             errors["protection.block_bad_versions"] = ["This is set for all, a group or a guest: PUT /api/protections/{scope}."];
         }
-        else if (Protection?.FindProblemInRequest() is var (field, cure))
+        else if (Protection?.Problem() is var (field, cure))
         {
             errors[$"protection.{field}"] = [cure];
         }

@@ -7,7 +7,7 @@ namespace NannyOrleans.Contracts.Protections;
 /// <param name="Updates">The updates that can be reverted now, newest first.</param>
 public sealed record RepairsView(IReadOnlyList<RepairStepView> Steps, IReadOnlyList<RevertibleUpdateView> Updates)
 {
-    /// <summary>Whether its applications are updated live or in isolation, and why; null unless <c>isolate</c> is on.</summary>
+    /// <summary>Whether its applications are updated live or in isolation, and why; null for a node.</summary>
     public IsolationView? Isolation { get; init; }
 }
 

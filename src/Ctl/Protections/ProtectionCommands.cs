@@ -37,6 +37,9 @@ internal static class ProtectionCommands
             true, nameof(Protection.BlockBadVersions));
         fields.Flag("--no-block-bad-versions", "Don't block bad versions in the guest, even if a wider scope does.",
             false, nameof(Protection.BlockBadVersions));
+        fields.Flag("--isolate", "Keep clients out while an application is updated, so that a bad version can be rolled back.",
+            true, nameof(Protection.Isolate));
+        fields.Flag("--no-isolate", "Update applications live, even if a wider scope isolates them.", false, nameof(Protection.Isolate));
         fields.Number("--rollback-minutes", "Roll back automatically only if the snapshot is at most this old.",
             "N", nameof(Protection.RollbackMinutes));
         fields.Number("--keep-days", "Days until a snapshot is removed.", "N", nameof(Protection.KeepDays));

@@ -70,7 +70,6 @@ internal sealed class PatchOptions
     private readonly Option<bool> noIsolate = new("--no-isolate")
     {
         Description = "Update applications live this once, even if the guest's protection isolates it.",
-        Hidden = true, // until users can turn isolation on
         Arity = ArgumentArity.Zero,
     };
 

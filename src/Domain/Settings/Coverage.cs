@@ -109,6 +109,11 @@ public sealed class Coverage
         && Protections.Values.Any(protection => protection.Saves() || protection.Revert is true)
         && Protections.Values.All(protection => protection.BlockBadVersions is null);
 
+    /// <summary>True when guests get snapshots, but nobody has decided about isolating them.</summary>
+    public bool LacksIsolation => Protections is not null && AnswerTo(OfferNames.Isolate) is not true
+        && Protections.Values.Any(protection => protection.Method is ProtectionMethod.Snapshot or ProtectionMethod.SnapshotOrBackup)
+        && Protections.GetValueOrDefault(ProtectionScopes.Default)?.Isolate is null;
+
     /// <summary>The offers that apply and are not accepted yet, including the declined ones.</summary>
     public IReadOnlyList<Offer> Offers =>
         field ??= [.. FindOffers().Select(offer => offer with { IsDeclined = AnswerTo(offer.Name) is false })];
@@ -266,6 +271,14 @@ public sealed class Coverage
                 + "so that apt skips the bad version. Later versions are installed as usual.";
             yield return new(
                 OfferNames.BlockBadVersions, "Block bad versions in unattended-upgrades", "all guests (block of bad versions)", [Allows]);
+        }
+
+        if (LacksIsolation)
+        {
+            const string Allows = "While a vendor's package, an image or a helper script brings a new version, the guest is cut off from "
+                + "its clients, and all its applications are restarted once to save their data. A bad version is then rolled back together "
+                + "with its data. Guests that others can't do without, such as DNS servers, are still updated live.";
+            yield return new(OfferNames.Isolate, "Isolate application updates", "all guests (isolated application updates)", [Allows]);
         }
 
         if (KeepingKernels.Count > 0)

@@ -29,14 +29,16 @@ public sealed record Protection
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? BlockBadVersions { get; init; }
 
-    /// <summary>Reserved for isolated application updates, which are not available yet. A request can't set it to true.</summary>
+    /// <summary>Whether a guest is cut off from its clients while an application gets a new version; off where no scope says.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Isolate { get; init; }
 
     /// <summary>The most minutes of the guest's work, beside update and probes, that it loses by itself: 1 to 1440, else 15.</summary>
     public int? RollbackMinutes { get; init; }
 
-    /// <summary>Days until the snapshot is removed: 0 (once the probes pass) to 365, else 3.</summary>
+    /// <summary>
+    /// Days until the snapshot is removed: 0 (once the probes pass) to 365, else 3, or 7 for an application with isolate.
+    /// </summary>
     public int? KeepDays { get; init; }
 
     /// <summary>Whether a VM's snapshot includes its memory.</summary>
@@ -123,10 +125,6 @@ public sealed record Protection
         Probes = [.. (Probes ?? []).Union(wider.Probes ?? [])],
         Ignore = [.. (Ignore ?? []).Union(wider.Ignore ?? [])],
     };
-
-    /// <summary>Like <see cref="Problem"/>, but also refuses the unfinished isolation, which users may not turn on.</summary>
-    public (string Field, string Cure)? FindProblemInRequest() =>
-        Isolate is true ? ("isolate", "Isolated application updates are not available yet. Remove this field.") : Problem();
 
     /// <summary>Names the first wrong field and its cure; null when all are right.</summary>
     public (string Field, string Cure)? Problem() => this switch

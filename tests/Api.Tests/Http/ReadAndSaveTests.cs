@@ -35,7 +35,7 @@ public sealed class ReadAndSaveTests(SharedServer shared)
             """),
         ["protection"] = new("/api/protections/{scope}", "group:OWN", """{"keep_days":9}""", """
             {"method":"backup","keep_backups":2,"look_again_seconds":0,"never_restart":["vault"],"revert":true,"block_bad_versions":true,
-             "isolate":false,"probes":[{"url":"http://localhost/","status":204}]}
+             "isolate":true,"probes":[{"url":"http://localhost/","status":204}]}
             """),
         ["guest settings"] = new("/api/guest-settings/{scope}", "group:OWN", """{"ask_forges":true}""", """
             {"allow_commands":false,"ask_registries":true,"minimum_age_days":2,"before":{"command":"true","timeout_seconds":9},

@@ -54,7 +54,7 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
             ],
             (await Export())["schedules"]!.AsArray().Select(spec => $"{spec!["when"]} {spec["options"]!.ToJsonString()}"));
         Assert.Equal(
-            """[{"scope":"default","method":"snapshot-or-backup","revert":true,"block_bad_versions":true}]""",
+            """[{"scope":"default","method":"snapshot-or-backup","revert":true,"block_bad_versions":true,"isolate":true}]""",
             await Export("protections"));
         Assert.Empty((await ListOffers()).Except(["vm", "application"]));
         Assert.Empty(Read<SetupView>((await Admin.PostLikeCurl(Route, "{}")).Is(200)).Changes);
@@ -116,7 +116,7 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         Assert.Contains("Accepted: Revert bad updates.", await fleet.Ctl("coverage", "accept", "revert", "--yes"));
         Assert.Contains("\"revert\":true", await Export("protections"));
         Assert.Equal(
-            ["vm", "application", "block_bad_versions", "remove_old_kernels", "remove_bad_kernels", "nightly", "node_security"],
+            ["vm", "application", "block_bad_versions", "isolate", "remove_old_kernels", "remove_bad_kernels", "nightly", "node_security"],
             await ListOffers());
 
         await fleet.Add("coverage", """{"update":true}""");
@@ -124,6 +124,9 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         Assert.DoesNotContain("block_bad_versions", await Export("protections"));
         await fleet.Ctl("coverage", "accept", "block-bad-versions", "--yes");
         Assert.Contains("\"revert\":true,\"block_bad_versions\":true", await Export("protections"));
+        Assert.DoesNotContain("isolate", await Export("protections"));
+        await fleet.Ctl("coverage", "accept", "isolate", "--yes");
+        Assert.Contains("\"isolate\":true", await Export("protections"));
         Assert.DoesNotMatch("remove_bad_kernels|debian_security", await Export("schedules"));
         await fleet.Ctl("coverage", "accept", "remove-bad-kernels", "node-security", "--yes");
         Assert.Matches("remove_bad_kernels.*debian_security", await Export("schedules"));
@@ -134,29 +137,6 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
 
         await fleet.Add("coverage", """{"offers":{"vm":true}}""");
         Assert.Equal("""[{"scope":"default","guest_agent":"updates"}]""", await Export("guest_settings"));
-    }
-
-    [Fact]
-    public async Task Isolation_cannot_be_turned_on()
-    {
-        const string Options = """{"protection":{"isolate":true}}""";
-        await fleet.AddCluster(1, Guest("wiki"));
-        var protection = new { isolate = true };
-        var schedule = $$"""{"name":"a","action":"patch-guests","when":"Sunday 03:00","options":{{Options}}}""";
-
-        Answer[] answers =
-        [
-            await Admin.Send("PUT", "/api/protections/default", """{"isolate":true}"""u8.ToArray()),
-            await Admin.PostJson("/api/patches", new { agent_id = "wiki", mode = "apply", protection }),
-            await Admin.PostJson("/api/patches", new { filter = "name=='wiki'", mode = "apply", protection }),
-            await Admin.PostLikeCurl("/api/schedules", schedule),
-            await Admin.PostJson("/api/config/apply", OwnCluster.Request("protections: [{scope: default, isolate: true}]")),
-            await Admin.PostJson("/api/config/apply", OwnCluster.Request($"schedules: [{schedule}]")),
-        ];
-
-        Assert.All(answers, answer => Assert.Matches("isolate.*not available yet", answer.Body));
-        (await Admin.PostLikeCurl("/api/coverage", """{"offers":{"isolate":true}}""")).NamesField("offers");
-        Assert.DoesNotContain("isolate", (await Export()).ToJsonString());
     }
 
     [Fact]
@@ -181,7 +161,7 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         string[] newer =
         [
             "ignored", "\"revert\":true", "\"revert\":false", "minimum_age_days", "nightly", "remove_old_kernels", "reboot_server",
-            "block_bad_versions", "remove_bad_kernels", "accept_newer_versions", "debian_security",
+            "block_bad_versions", "isolate", "remove_bad_kernels", "accept_newer_versions", "debian_security",
         ];
 
         var plan = await Apply(Older);

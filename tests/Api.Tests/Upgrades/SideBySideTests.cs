@@ -19,7 +19,7 @@ public sealed class SideBySideTests(SharedPostgres postgres) : IAsyncDisposable
     [
         ("PUT", "protections/spare", """{"keep_backups":5}""", 200),
         ("PUT", "protections/spare", """{"block_bad_versions":true}""", 200),
-        ("PUT", "protections/spare", """{"isolate":false}""", 200),
+        ("PUT", "protections/spare", """{"isolate":true}""", 200),
         ("PUT", "guest-settings/spare", """{"ask_registries":false}""", 200),
         ("POST", "schedules", """
             {"name":"spare","action":"patch-guests","when":"0 0 29 2 *","names":["spare"],"options":{"protection":{"keep_backups":5}}}

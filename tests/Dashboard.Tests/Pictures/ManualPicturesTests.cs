@@ -22,7 +22,7 @@ public sealed class ManualPicturesTests
 
         await Scenes.Automate(staged.Fleet);
         await staged.Fleet.Send(
-            "PUT", "/api/protections/default", """{"method":"snapshot","revert":true,"block_bad_versions":true}""");
+            "PUT", "/api/protections/default", """{"method":"snapshot","revert":true,"block_bad_versions":true,"isolate":true}""");
         await StagedAdvisories.Import(staged.Fleet);
         await StagedPast.Write(staged.DataPath);
         await page.Context.AddCookiesAsync([new() { Name = "nanny_start", Value = "hidden", Url = $"{staged.Url}" }]);

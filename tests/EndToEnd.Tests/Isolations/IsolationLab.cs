@@ -1,4 +1,3 @@
-using Microsoft.Data.Sqlite;
 using NannyOrleans.EndToEnd.Tests.Protections;
 
 namespace NannyOrleans.EndToEnd.Tests.Isolations;
@@ -20,17 +19,7 @@ public sealed class IsolationLab : IAsyncLifetime
         ],
     };
 
-    public async ValueTask InitializeAsync()
-    {
-        await Node.InitializeAsync();
-        if (Cluster.Missing() is null)
-        {
-            await Node.KillAgent(isPowerCut: false);
-            await Node.Server.Restart(whileDown: TurnIsolationOn);
-            Node.Lab.StartAgent("pve1");
-            await Node.Server.Knows(hosts: 1, containers: 0);
-        }
-    }
+    public ValueTask InitializeAsync() => Node.InitializeAsync();
 
     public ValueTask DisposeAsync() => Node.DisposeAsync();
 
@@ -45,18 +34,5 @@ public sealed class IsolationLab : IAsyncLifetime
         await Node.Server.Until(
             () => Node.Server.Get($"/api/agents/{vmid}/repairs"), repairs => (bool)repairs["isolation"]!["isolated"]!, "its new storage");
         return await NotesGuest.Create(Node, vmid);
-    }
-
-    // The API refuses this setting until the feature is finished, so it is written into the stopped server's database.
-    private async Task TurnIsolationOn()
-    {
-        await using var grains = new SqliteConnection($"Data Source={Node.Data}/grains.db;Pooling=False");
-        await grains.OpenAsync();
-        await using var update = grains.CreateCommand();
-        update.CommandText = """
-            UPDATE OrleansStorage SET Payload = CAST(json_set(CAST(Payload AS TEXT), '$.protections.default.isolate', json('true')) AS BLOB)
-            WHERE GrainType = 'groups'
-            """;
-        Assert.Equal(1, await update.ExecuteNonQueryAsync());
     }
 }
