@@ -157,6 +157,9 @@ install_agent() {
     write_apt_conf "$server"
     apt_get update --error-on=any || fail "The repository can't be read, or the release key has not signed it. Nothing was installed."
     [ -e /usr/sbin/update-ca-certificates ] || apt-get -qq -y install ca-certificates
+    # Only our own source is used below, so apt can't follow the package's recommendation there.
+    [ ! -d /etc/pve ] || [ -e /usr/sbin/nft ] || apt-get -qq -y -o APT::Get::Remove=false install nftables ||
+        say "nftables could not be installed. Until it is, applications are updated without isolation."
     apt_get install "nannyagent${version:+=$version}" || fail "apt could not install the agent; see above."
     install -m 644 "$work/key.gpg" "$etc/"
     echo "deb [signed-by=$etc/key.gpg] $server/packages ./" >"$etc/packages.list"

@@ -56,6 +56,13 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
         return stops.FirstOrDefault(task => task.At.AddSeconds(1) >= since)?.User;
     }
 
+    /// <summary>True when Proxmox VE has started or rebooted this container since a time.</summary>
+    public bool WasStartedSince(DateTimeOffset time) => RunningTasks.Recent(Tasks())
+        .Any(task => task.Vmid == Vmid && task.Type is "vzstart" or "vzreboot" && task.At.AddSeconds(1) >= time);
+
+    /// <summary>Waits for the tasks that work on the guest; false if one is still running after some minutes.</summary>
+    public Task<bool> UntilIdle() => Node.Until(IsIdle, StartTimeout);
+
     /// <summary>After a boot nothing can be changed until the node has quorum.</summary>
     public Task UntilQuorate() => Node.Until(async () => (await Placement()).Cluster.Quorate, TimeSpan.MaxValue);
 
@@ -198,8 +205,6 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
 
     private string Tasks() => HaFiles.Text(Node.Host, "/var/log/pve/tasks/active") ?? string.Empty;
 
-    private Task<bool> UntilIdle() => Node.Until(IsIdle, StartTimeout);
-
     private async Task<bool> IsIdle()
     {
         var isLocked = (await Read()).Conf.Lock is not null;
@@ -211,7 +216,7 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
     {
         if (task.Id == Vmid.ToString())
         {
-            return task.WorksOnGuests || task.Type is "vzstart" or "qmstart";
+            return task.WorksOnGuests || task.Type is "vzstart" or "qmstart" or "vzstop";
         }
 
         return isLocked && task is { Id: "", Type: "vzdump" };

@@ -20,13 +20,15 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
     // The pre-update command and the snapshot may have to wait, which is not worth an outage.
     private static readonly TimeSpan UntilInstallation = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan UntilRestarted = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan UntilUnplugged = TimeSpan.FromSeconds(30);
 
     private const string Begun = "isolation-begun";
-    private const string Held = "isolation-held";
-    private const string Breached = "isolation-breach";
+    private const string Verdict = "isolation-verdict";
     private const int RestartSeconds = 300;
 
     private NetworkFilter? filter;
+    private ContainerNetwork? network;
+    private IReadOnlyList<string> interfaces = [];
     private LoginWatch? logins;
     private ITimer? impatience;
     private FirstProcess? firstProcess;
@@ -99,9 +101,7 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
         Report = Report! with { Blocked = lines is "" ? null : lines.Split('\n') };
     }
 
-    /// <summary>
-    /// True when no client can have reached the guest so far. The answer is final, so <see cref="ConfirmBeforeRollback"/> follows.
-    /// </summary>
+    /// <summary>True when no client can have reached the guest so far. The answer is final, so a rollback has to check again.</summary>
     public async Task<bool> HasHeld()
     {
         if (!HasBegun)
@@ -109,37 +109,61 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
             return false;
         }
 
-        var breach = await journal.Once("isolation-verdict", async () => await FindBreach() ?? "");
-        Report = Report! with { Breach = breach is "" ? null : breach };
+        var breach = await journal.Once(Verdict, async () => await FindBreach() ?? "");
+        NoteBreach(breach);
         return breach is "";
     }
 
-    /// <summary>
-    /// Pauses the services and checks the isolation a last time. They then accept no write if the agent dies before the guest is stopped.
-    /// </summary>
-    public async Task<bool> ConfirmBeforeRollback(Func<Task> pause)
+    /// <summary>Says why a client may have reached the running guest by now; null if none can have.</summary>
+    /// <param name="pause">Runs once nobody is found inside the guest, before the last checks.</param>
+    public async Task<string?> FindBreach(Func<Task>? pause = null)
     {
-        if (!await HasHeld())
+        if (filter is null)
         {
-            return false;
+            return whyLifted;
         }
 
-        var breach = await FindBreach(pause);
-        await journal.Once(breach is null ? Held : Breached, breach ?? string.Empty);
-        return breach is null;
+        try
+        {
+            var breach = await FindReboot() ?? await FindLogin();
+            if (breach is null && pause is not null)
+            {
+                await pause();
+                breach = await FindReboot();
+            }
+
+            return breach ?? await FindEarlyEnd();
+        }
+        catch (StepException failure)
+        {
+            return $"the guest could not be inspected ({PlainText.Of(failure.Message, 300)})";
+        }
     }
 
-    /// <summary>Adds to the report what a rollback, or its refusal, has shown.</summary>
-    public async Task NoteRollback(bool isRolledBack)
+    /// <summary>The same for a guest that has just been stopped, whose sockets can still send for as long as its interfaces exist.</summary>
+    public async Task<string?> FindBreachAfterStop()
     {
-        if (journal.Has(Breached))
+        try
         {
-            Report = Report! with { Breach = await journal.Once(Breached, string.Empty) };
+            var isUnplugged = await guest.Node.Until(async () => !await network!.HasAny(guest.Node, interfaces), UntilUnplugged);
+            return isUnplugged ? await FindEarlyEnd() : "its network interface was still there after it had been stopped";
         }
-        else if (journal.Has(Held))
+        catch (StepException failure)
         {
-            Report = Report! with { IsLossless = isRolledBack };
+            return $"its network could not be inspected ({PlainText.Of(failure.Message, 300)})";
         }
+    }
+
+    /// <summary>Reports why a client may have got in; an empty text for none.</summary>
+    public void NoteBreach(string breach) => Report = Report! with { Breach = breach is "" ? null : breach };
+
+    public void NoteLosslessRollback() => Report = Report! with { IsLossless = true };
+
+    /// <summary>Ends an isolation that no rollback follows, and reports if the filter had already gone.</summary>
+    public async Task LetClientsIn()
+    {
+        NoteBreach(await journal.Once(Verdict, async () => await FindEarlyEnd() ?? ""));
+        await End();
     }
 
     /// <summary>Lets the clients back in. Idempotent.</summary>
@@ -147,6 +171,7 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
     {
         impatience?.Dispose();
         logins?.Dispose();
+        network?.Dispose();
         if (filter is { } installed)
         {
             Lift(why);
@@ -176,8 +201,9 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
         {
             firstProcess = (await guest.Process()).First ?? throw new StepException("it does not run");
             var group = new ControlGroup(plan.UpdateGroup!);
-            using var network = ContainerNetwork.Open(guest.Vmid, firstProcess.Pid);
-            filter = await NetworkFilter.Install(guest.Node.Host, FilterRules.ForContainer(plan.Interfaces, group), network, Limit);
+            interfaces = plan.Interfaces;
+            network = ContainerNetwork.Open(guest.Vmid, firstProcess.Pid);
+            filter = await NetworkFilter.Install(guest.Node.Host, FilterRules.ForContainer(interfaces, group), network, Limit);
             logins = new(group, checker.Clock);
             whyLifted = $"it ended early or reached its limit of {Limit.TotalMinutes} minutes";
         }
@@ -212,41 +238,19 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
 
     private async Task<string[]> ListBlocked() => filter is null ? [] : await filter.ListBlocked() ?? [];
 
-    private async Task<string?> FindBreach(Func<Task>? pause = null)
+    private async Task<string?> FindEarlyEnd() => filter is not null && await filter.IsIntact() ? null : whyLifted;
+
+    // A reboot gives the guest a new network namespace, while the filter lives on in the old one.
+    private async Task<string?> FindReboot() => (await guest.Process()).First == firstProcess ? null : "the guest was stopped or rebooted";
+
+    private async Task<string?> FindLogin()
     {
-        if (filter is null)
+        var terminals = (await checker.Observer.ReadFacts(HealthScripts.ObserveTerminals(), seconds: 60)).FindNames("@terminal");
+        if (terminals.FirstOrDefault() is { } terminal)
         {
-            return whyLifted;
+            return $"somebody has used its terminal {PlainText.Of(terminal, 40)}";
         }
 
-        try
-        {
-            if ((await guest.Process()).First != firstProcess)
-            {
-                return "the guest was stopped or rebooted";
-            }
-
-            var terminals = (await checker.Observer.ReadFacts(HealthScripts.ObserveTerminals(), seconds: 60)).FindNames("@terminal");
-            if (terminals.FirstOrDefault() is { } terminal)
-            {
-                return $"somebody has used its terminal {PlainText.Of(terminal, 40)}";
-            }
-
-            if (logins is not null && await logins.FindBypass(guest.Node.Stopping) is { } bypass)
-            {
-                return bypass;
-            }
-
-            if (pause is not null)
-            {
-                await pause();
-            }
-
-            return await filter.IsIntact() ? null : whyLifted;
-        }
-        catch (StepException failure)
-        {
-            return $"the guest could not be inspected ({PlainText.Of(failure.Message, 300)})";
-        }
+        return await logins!.FindBypass(guest.Node.Stopping);
     }
 }

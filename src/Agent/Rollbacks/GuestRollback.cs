@@ -16,6 +16,8 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
     // is done from one that never began.
     internal const string Tag = "nanny-rolling-back";
 
+    private const string StoppedEarly = "stopped-before-rollback";
+
     // Where no time was given, and for a rollback that is half done: that one must be finished, whatever the time.
     private static readonly TimeSpan UsualLockWait = TimeSpan.FromMinutes(15);
 
@@ -28,6 +30,16 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
 
     /// <summary>Runs after the rollback command or its refusal, before the guest is started.</summary>
     public Func<Task> AfterCommand { get; set; } = () => Task.CompletedTask;
+
+    /// <summary>True when this agent or an earlier one has called <see cref="Stop"/>.</summary>
+    public bool HasStopped => steps.Has(StoppedEarly);
+
+    /// <summary>Stops the guest for <see cref="FindLastObstacle"/>. It is started again even if the rollback is refused.</summary>
+    public async Task Stop()
+    {
+        await steps.Once(StoppedEarly, string.Empty);
+        await guest.Run("stop");
+    }
 
     /// <summary>Does it, and says how it went.</summary>
     /// <param name="snapshot">The snapshot's name.</param>
@@ -63,9 +75,7 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
 
         if (probe is not null && steps.Has("tagged"))
         {
-            // A backup job may reach the guest between its rollback and its start.
-            var limit = outcome.RolledBack ? UsualLockWait : TimeSpan.Zero;
-            await PutBack($"{CheckId.Machine}", () => Start(limit));
+            await PutBack($"{CheckId.Machine}", () => Start(outcome.RolledBack));
         }
 
         if (asked is not "" && (await guest.Placement()).HaAsked is "ignored")
@@ -314,8 +324,16 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
         return $"{cure} Run on {node.Name}: `{string.Join(" && ", commands)}`";
     }
 
-    private async Task Start(TimeSpan lockWait)
+    // A backup job may reach the stopped guest before its start, and leaves it stopped.
+    private async Task Start(bool isRolledBack)
     {
+        var lockWait = isRolledBack ? UsualLockWait : TimeSpan.Zero;
+        if (HasStopped)
+        {
+            lockWait = CommandLimits.Backup;
+            await guest.UntilIdle(); // an earlier agent's stop may still be running
+        }
+
         if (await guest.IsStopped())
         {
             await others.WhenFree(lockWait, guest.Start);

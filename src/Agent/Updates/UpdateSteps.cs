@@ -233,7 +233,7 @@ internal sealed class Judge : IUpdateStep
 
         if (isolation is not null && sequel is not PostUpdateAction.RollBack)
         {
-            await isolation.End();
+            await isolation.LetClientsIn();
             update.Runs.Log.Heading("Clients can reach the guest again");
         }
 
@@ -315,10 +315,11 @@ internal sealed class Judge : IUpdateStep
         update.Progress.Running();
         update.Show(UpgradeTitles.Rollback);
         var rollback = new GuestRollback(update.Guest!, update.Journal);
-        if (isolation is not null)
+        var isolated = isolation is null ? null : new IsolatedRollback(update, isolation, rollback);
+        if (isolated is not null)
         {
-            rollback.FindLastObstacle = () => FindLossUnlessIsolated(update, isolation);
-            rollback.AfterCommand = () => isolation.End();
+            rollback.FindLastObstacle = () => isolated.FindLoss(by);
+            rollback.AfterCommand = () => isolation!.End();
         }
         else if (update.Journal.Has("writes"))
         {
@@ -343,22 +344,12 @@ internal sealed class Judge : IUpdateStep
             await update.Guard.ResumeIfPaused();
         }
 
-        if (isolation is not null)
+        if (isolated is not null)
         {
-            await isolation.NoteRollback(back.RolledBack);
+            await isolated.Report(back.RolledBack);
         }
 
         return back;
-    }
-
-    private static async Task<string?> FindLossUnlessIsolated(ProtectedUpdate update, GuestIsolation isolation)
-    {
-        if (await isolation.ConfirmBeforeRollback(update.Guard.Pause) || update.Policy.Rollback is RollbackRule.WithData)
-        {
-            return null;
-        }
-
-        return await update.Guard.PauseUnlessWritten(update.Evidence.Snapshot!.At);
     }
 
     // A release upgrade may have run for an hour when its host crashes. It writes its log all the time.

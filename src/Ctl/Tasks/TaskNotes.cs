@@ -56,6 +56,12 @@ internal static class TaskNotes
             yield return $"It was not isolated, because {obstacle}.";
         }
 
+        // The message of a failure already says so.
+        if (task.View.Failure is null && task.View.Evidence?.Isolation?.Breach is { } breach)
+        {
+            yield return $"Its isolation did not hold, because {breach}.";
+        }
+
         if (task.View.Evidence?.Isolation?.Blocked is not null && JobCode.IsUndone(task.Why))
         {
             var source = task.Source is null ? null : $" --source {task.Source}";

@@ -41,6 +41,9 @@ internal sealed class Bridge(LabDirectory directory)
     public string PlugCommand(int vmid, string key, string value) =>
         $"/bin/sh {folder}/plug.sh {Ensure()} {PortOf(vmid, key)} {(NetworkOption.IsDown(value) ? "down" : "up")}";
 
+    /// <summary>The command that LXC runs for an interface when its container has stopped.</summary>
+    public string UnplugCommand(int vmid, string key) => $"/bin/sh {folder}/plug.sh {Ensure()} {PortOf(vmid, key)} gone";
+
     /// <summary>Connects or disconnects an interface that a running container was started with.</summary>
     public void Replug(int vmid, string key, string value)
     {

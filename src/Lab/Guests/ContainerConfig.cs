@@ -87,6 +87,11 @@ internal static class ContainerConfig
             Interface(text, vmid, name["net".Length..], GuestConf.SubKeys(value), network);
             var plug = bridge.Has(vmid) ? bridge.PlugCommand(vmid, name, value) : LooseEnd(value);
             text.Append(CultureInfo.InvariantCulture, $"lxc.net.{name["net".Length..]}.script.up = {plug}\n");
+            if (bridge.Has(vmid))
+            {
+                var unplug = bridge.UnplugCommand(vmid, name);
+                text.Append(CultureInfo.InvariantCulture, $"lxc.net.{name["net".Length..]}.script.down = {unplug}\n");
+            }
         }
 
         return text.ToString();

@@ -12,7 +12,7 @@ public sealed record IsolationReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Obstacle { get; init; }
 
-    /// <summary>Why a client may have reached the guest anyway; null unless that mattered for a rollback.</summary>
+    /// <summary>Why a client may have reached the guest anyway; null if the isolation held.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Breach { get; init; }
 

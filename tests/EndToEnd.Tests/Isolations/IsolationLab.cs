@@ -15,7 +15,7 @@ public sealed class IsolationLab : IAsyncLifetime
         Plan =
         [
             "host 1 pve1 10.97.0.11",
-            .. Enumerable.Range(First, TestSize.Of(usual: 1, whenLong: 14)).Select(id => $"guest {id} lxc pve1 off notes-{id} {Packages}"),
+            .. Enumerable.Range(First, TestSize.Of(usual: 1, whenLong: 17)).Select(id => $"guest {id} lxc pve1 off notes-{id} {Packages}"),
         ],
     };
 
@@ -33,6 +33,7 @@ public sealed class IsolationLab : IAsyncLifetime
         // Until the next inventory, the server still plans with the old storage, which has no snapshots.
         await Node.Server.Until(
             () => Node.Server.Get($"/api/agents/{vmid}/repairs"), repairs => (bool)repairs["isolation"]!["isolated"]!, "its new storage");
-        return await NotesGuest.Create(Node, vmid);
+        var network = await Node.Lab.Verb("serve", "files", Node.State(""));
+        return await NotesGuest.Create(vmid, command => Node.Lab.Inside(vmid, command), network.Trim());
     }
 }

@@ -1,14 +1,37 @@
 using System.Text.Json.Nodes;
 using NannyOrleans.EndToEnd.Tests.Protections;
+using static NannyOrleans.EndToEnd.Tests.Isolations.NotesGuest;
 
 namespace NannyOrleans.EndToEnd.Tests.Isolations;
 
 /// <summary>Updates of an application in a real guest with a real filter, while clients keep writing.</summary>
 public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLab>
 {
-    // Waits once, so that a revert doesn't.
-    private const string Hold = "if mv /hold /held 2>/dev/null; then while [ -e /held ]; do sleep 0.1; done; fi";
-    private const string Download = """perl -MIO::Socket::INET -e "IO::Socket::INET->new(q(10.99.255.254:80)) or die" """;
+    // Like a database server, it isn't restarted before the snapshot. It answers a request once /commit exists.
+    private const string Ledger = """
+        $server = IO::Socket::INET->new(LocalPort => 9000, Listen => 5, ReuseAddr => 1) or die; $SIG{CHLD} = 'IGNORE';
+        while (1) {
+            $client = $server->accept or next;
+            next if fork;
+            exit if <$client> ne "pay\n";
+            system 'touch /run/asked; until [ -e /commit ]; do sleep 0.1; done; echo paid >/var/lib/ledger';
+            print $client "paid\n";
+            exit;
+        }
+        """;
+
+    private const string StartLedger = """
+        printf 'use IO::Socket::INET;\n%s\n' "$1" >/usr/local/bin/ledger; : >/var/lib/ledger
+        printf '%s\n' '[Service]' 'ExecStart=/usr/bin/perl /usr/local/bin/ledger' '[Install]' WantedBy=multi-user.target \
+            >/etc/systemd/system/postgres-ledger.service
+        systemctl --quiet enable --now postgres-ledger
+        """;
+
+    private const string Pay = """
+        use IO::Socket::INET;
+        sleep 1 until $socket = IO::Socket::INET->new("$ARGV[0]:9000");
+        print $socket "pay\n"; print scalar <$socket>;
+        """;
 
     private ProtectionLab Node => lab.Node;
 
@@ -17,7 +40,7 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
     {
         await using var guest = await lab.StartContainer();
         await guest.Offer("lab-library", "2");
-        await guest.Offer("lab-notes", "2", $"nft flush ruleset; sleep 2; {NotesGuest.BadMigration}");
+        await guest.Offer("lab-notes", "2", $"nft flush ruleset; sleep 2; {BadMigration}");
         await guest.Offer("lab-tool", "2");
 
         // Each of its three steps takes about as long as another test's whole update, and one includes a reboot.
@@ -59,7 +82,7 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
     public async Task An_update_command_can_download_while_its_application_is_cut_off()
     {
         await using var guest = await lab.StartContainer();
-        var script = $"{Download} && echo 2 >/opt/version && {NotesGuest.BadMigration}";
+        var script = $"{Download} && echo 2 >/opt/version && {BadMigration}";
         await guest.Run("echo 1 >/opt/version; echo \"$1\" >/opt/update", script);
         await Node.Ctl("applications", "allow", $"{guest.Vmid}", "--yes");
         await Node.Ctl(
@@ -114,7 +137,7 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
     public async Task A_daemon_that_has_bypassed_the_filter_forbids_the_rollback()
     {
         await using var guest = await lab.StartContainer();
-        await guest.Offer("lab-notes", "2", $"setsid sleep 900 </dev/null >/dev/null 2>&1 & {NotesGuest.BadMigration}");
+        await guest.Offer("lab-notes", "2", $"setsid sleep 900 </dev/null >/dev/null 2>&1 & {BadMigration}");
 
         var update = await Node.Ends(Node.Start(guest.Vmid), "probe-failed");
 
@@ -122,7 +145,7 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         Assert.Equal(0, Node.Tasks("vzrollback", guest.Vmid));
     }
 
-    // Clients get in as soon as the agent is dead, so only a rollback that has stopped the services may go on.
+    // Clients get in as soon as the agent is dead, so only a rollback that has stopped the guest may go on.
     [Theory]
     [Long]
     [InlineData("restart", "probe-failed")]
@@ -162,11 +185,99 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         await guest.AssertNothingIsLost();
     }
 
+    [Fact]
+    [Long]
+    public async Task A_good_update_says_that_its_isolation_has_ended_early()
+    {
+        await using var guest = await lab.StartContainer();
+        await guest.Offer("lab-notes", "2", $"touch /hold; {Hold}");
+        var id = Node.Start(guest.Vmid);
+        await Node.Server.Until(() => guest.Run("ls /held || true"), file => file is not "", "the installation");
+
+        await Node.KillAgent(isPowerCut: false);
+        await guest.Run("rm /held");
+        Node.Lab.StartAgent("pve1");
+
+        Assert.Equal("the agent was restarted", $"{(await Node.Ends(id, null))["evidence"]!["isolation"]!["breach"]}");
+    }
+
+    // The request arrives before the isolation, and is committed after the snapshot.
+    [Theory]
+    [Long]
+    [InlineData("stop", "probe-failed")]
+    [InlineData("rollback", "rolled-back")]
+    public async Task A_queued_reply_only_reaches_its_client_if_its_write_stays(string step, string code)
+    {
+        await using var guest = await lab.StartContainer();
+        await guest.Run(StartLedger, Ledger);
+        await using var client = guest.StartClient(Pay, guest.Address);
+        await guest.Run("until [ -e /run/asked ]; do sleep 0.1; done");
+        var (id, pause) = await PauseBadUpdate(guest, step, "touch /commit");
+
+        await Node.KillAgent(isPowerCut: false);
+        if (await IsRunning(guest))
+        {
+            await client.Line("paid");
+        }
+
+        File.Delete(pause);
+        Node.Lab.StartAgent("pve1");
+        await Node.Ends(id, code);
+
+        Assert.Equal(client.Log.Trim(), (await guest.Run("cat /var/lib/ledger")).Trim());
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_guest_that_has_run_since_a_power_cut_is_not_rolled_back()
+    {
+        await using var guest = await lab.StartContainer();
+        var (id, pause) = await PauseBadUpdate(guest, "rollback");
+
+        await Node.KillAgent(isPowerCut: true);
+        File.Delete(pause);
+        await Node.Pct("start", $"{guest.Vmid}");
+        await guest.Run("echo new >/srv/order");
+        await Node.Pct("stop", $"{guest.Vmid}");
+        Node.Lab.StartAgent("pve1");
+
+        Assert.Contains("a client may have written", ReadMessage(await Node.Ends(id, "probe-failed")));
+        Assert.Equal("new\n", await guest.Run("cat /srv/order"));
+    }
+
+    [Fact]
+    [Long]
+    public async Task The_guest_is_started_again_if_its_rollback_is_refused()
+    {
+        await using var guest = await lab.StartContainer();
+        var (id, pause) = await PauseBadUpdate(guest, "rollback");
+        Assert.False(await IsRunning(guest));
+
+        await Node.Pct("delsnapshot", $"{guest.Vmid}", Node.Snapshots(guest.Vmid)[0]);
+        File.Delete(pause);
+
+        Assert.Contains("does not exist", ReadMessage(await Node.Ends(id, "probe-failed")));
+        Assert.True(await IsRunning(guest));
+    }
+
     // The new version accepts and saves writes for a moment, and then never starts again.
     private static string BreakVersion(string onStart) =>
         $"sleep 2; echo '{onStart}false' >/etc/notes-start; systemctl restart notes || true";
 
     private static string ReadMessage(JsonNode update) => $"{update["failure"]!["message"]}";
+
+    // Returns the task and the file that holds up a command of Proxmox VE.
+    private async Task<(Task<string> Id, string Pause)> PauseBadUpdate(NotesGuest guest, string command, string postInstall = ":")
+    {
+        var pause = Node.State($"pause-{guest.Vmid}-{command}");
+        await guest.Offer("lab-notes", "2", $"{postInstall}; {BadMigration}");
+        await File.WriteAllTextAsync(pause, "");
+        var id = Node.Start(guest.Vmid);
+        await Node.Server.Until(() => Task.FromResult(File.Exists($"{pause}.reached")), isHeld => isHeld, command);
+        return (id, pause);
+    }
+
+    private async Task<bool> IsRunning(NotesGuest guest) => (await Node.Pct("status", $"{guest.Vmid}")).Contains("running");
 
     private async Task<string[]> ListHeld(NotesGuest guest) =>
         [.. (await Node.Server.PatchToEnd($"{guest.Vmid}", "dry-run"))["packages_held"]!.AsArray().Select(held => $"{held}").Order()];

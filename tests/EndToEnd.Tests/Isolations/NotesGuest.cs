@@ -1,4 +1,3 @@
-using NannyOrleans.EndToEnd.Tests.Protections;
 using NannyOrleans.Scripts.Tests;
 
 namespace NannyOrleans.EndToEnd.Tests.Isolations;
@@ -11,6 +10,12 @@ internal sealed class NotesGuest : IAsyncDisposable
 {
     /// <summary>A postinst that destroys the data, after which no version starts.</summary>
     public const string BadMigration = "systemctl stop notes; echo migrated >/var/lib/notes/words; systemctl start notes || true";
+
+    /// <summary>A command that fails unless it can connect to the bridge's web server.</summary>
+    public const string Download = """perl -MIO::Socket::INET -e "IO::Socket::INET->new(q(10.99.255.254:80)) or die" """;
+
+    /// <summary>A command that waits for as long as /held exists, if /hold did. It waits only once, so that a revert doesn't.</summary>
+    public const string Hold = "if mv /hold /held 2>/dev/null; then while [ -e /held ]; do sleep 0.1; done; fi";
 
     private const string Application = """
         use IO::Select; use IO::Socket::IP; $SIG{PIPE} = 'IGNORE';
@@ -73,32 +78,36 @@ internal sealed class NotesGuest : IAsyncDisposable
         systemctl --quiet enable --now notes
         """;
 
-    private readonly ProtectionLab node;
+    private readonly Func<string[], Task<string>> inside;
+    private readonly string network;
     private readonly List<RunningProgram> clients = [];
 
-    private NotesGuest(ProtectionLab node, int vmid) => (this.node, Vmid) = (node, vmid);
+    private NotesGuest(int vmid, Func<string[], Task<string>> inside, string network) =>
+        (Vmid, this.inside, this.network) = (vmid, inside, $"--net={network}");
 
     public int Vmid { get; }
 
-    private string Address => $"10.99.0.{Vmid}";
+    public string Address => $"10.99.0.{Vmid}";
 
     private string Address6 => $"fd00:99:1::{Vmid}";
 
     /// <summary>Installs <c>lab-library</c> from the distribution, and <c>lab-notes</c> and <c>lab-tool</c> from two vendors.</summary>
-    public static async Task<NotesGuest> Create(ProtectionLab node, int vmid)
+    /// <param name="vmid">A running container.</param>
+    /// <param name="inside">Runs a command in it.</param>
+    /// <param name="network">The network namespace of its bridge.</param>
+    public static async Task<NotesGuest> Create(int vmid, Func<string[], Task<string>> inside, string network)
     {
-        var guest = new NotesGuest(node, vmid);
+        var guest = new NotesGuest(vmid, inside, network);
         await guest.Run("until systemctl is-system-running --wait 2>/dev/null | grep -qE 'running|degraded'; do sleep 0.2; done");
         await guest.Offer("lab-library", "1");
         await guest.Offer("lab-notes", "1");
         await guest.Offer("lab-tool", "1");
         await guest.Run(Setup, Application, guest.Address, guest.Address6);
 
-        var network = $"--net={(await node.Lab.Verb("serve", "files", node.State(""))).Trim()}";
-        await Command.Run("nsenter", [network, "ip", "address", "replace", "fd00:99:1::1/64", "dev", "vmbr0", "nodad"]);
+        await Command.Run("nsenter", [guest.network, "ip", "address", "replace", "fd00:99:1::1/64", "dev", "vmbr0", "nodad"]);
         foreach (var (kind, address) in new[] { ("new", guest.Address), ("kept", guest.Address), ("ipv6", guest.Address6) })
         {
-            guest.clients.Add(new(["nsenter", network, "perl", "-e", Client, kind, address], new Dictionary<string, string>()));
+            guest.clients.Add(guest.StartClient(Client, kind, address));
         }
 
         await guest.WaitForWrites();
@@ -108,7 +117,11 @@ internal sealed class NotesGuest : IAsyncDisposable
     public Task Offer(string package, string version, string postInstall = ":") =>
         Run(Publish, package, version, postInstall, package is "lab-library" ? "Debian" : package);
 
-    public Task<string> Run(string script, params string[] arguments) => node.Lab.Inside(Vmid, ["sh", "-ec", script, "sh", .. arguments]);
+    public Task<string> Run(string script, params string[] arguments) => inside(["sh", "-ec", script, "sh", .. arguments]);
+
+    /// <summary>Starts a Perl program on the guest's bridge.</summary>
+    public RunningProgram StartClient(string program, params string[] arguments) =>
+        new(["nsenter", network, "perl", "-e", program, .. arguments], new Dictionary<string, string>());
 
     /// <summary>Returns the installed versions of the library, the notes and the tool.</summary>
     public async Task<string> ReadVersions() => (await Run("dpkg --audit; dpkg-query -Wf '${Version} ' 'lab-*'")).Trim();
