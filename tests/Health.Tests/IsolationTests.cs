@@ -57,6 +57,17 @@ public sealed class IsolationTests
         Assert.Equal(expected, safety.FindObstacle(["eth0"], runsCommand: false));
     }
 
+    [Theory]
+    [InlineData("", "eth0", true)]
+    [InlineData("@engine\tdocker", "eth0", false)]
+    [InlineData("@engine\tdocker", "eth0 eth1", true)]
+    public void A_guest_that_forwards_is_a_gateway_unless_its_engine_explains_that(string rows, string uplinks, bool isGateway)
+    {
+        var safety = Survey($"{rows}\n@plain-interface\teth1", new HealthResult(new CheckId(CheckType.Forwarding, "IPv4")));
+
+        Assert.Equal(isGateway, safety.FindObstacle(uplinks.Split(' '), runsCommand: false) is not null);
+    }
+
     [Fact]
     public void Applications_are_restarted_but_database_servers_and_stopped_services_are_not()
     {

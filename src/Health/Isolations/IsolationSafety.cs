@@ -52,7 +52,7 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
     /// <param name="runsCommand">True for a helper script or an update command, which downloads while it runs.</param>
     public string? FindObstacle(IReadOnlyList<string> uplinks, bool runsCommand)
     {
-        var obstacle = FindOtherUsers() ?? FindEscapingState() ?? FindUnsavedMemory() ?? FindBypass(uplinks);
+        var obstacle = FindOtherUsers(uplinks) ?? FindEscapingState() ?? FindUnsavedMemory() ?? FindBypass(uplinks);
         if (obstacle is null && runsCommand && facts.Has("@engine"))
         {
             obstacle = "its update command may download images through its container engine, which would be cut off too";
@@ -72,7 +72,7 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
         return isOfContainer && !IPAddress.TryParse(host, out _) && (!host.Contains('.') || host is "host.docker.internal");
     }
 
-    private string? FindOtherUsers()
+    private string? FindOtherUsers(IReadOnlyList<string> uplinks)
     {
         foreach (var (port, role) in SharedServices)
         {
@@ -82,8 +82,8 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
             }
         }
 
-        // A container engine turns forwarding on for its own networks.
-        if (checks.Any(check => check.Id.Type is CheckType.Forwarding) && !facts.Has("@engine"))
+        // A container engine turns forwarding on for its own networks, so with one, only a second interface shows a router.
+        if (checks.Any(check => check.Id.Type is CheckType.Forwarding) && (!facts.Has("@engine") || uplinks.Count > 1))
         {
             return "it forwards the traffic of other machines";
         }
