@@ -38,6 +38,9 @@ internal static class PresetEndpoints
             return Problems.Invalid(errors);
         }
 
+        // An installation that already updates its guests decides about isolation in its offer.
+        setup = setup with { Isolate = setup.Isolate && book.Schedules.Count is 0 };
+
         // A schedule that is added later must fit the weekly one, which stays as it is.
         if (book.Find(Setup.Guests) is { } guests && who.Sees(guests)
             && FindWeeklyStart(guests.When, Zones.FindStored(guests.TimeZone), clock.GetUtcNow()) is { } start)
@@ -97,7 +100,7 @@ internal static class PresetEndpoints
             changes.Add($"Each guest gets a snapshot before its update, or else a backup.{reverts}{blocks}");
             if (setup.Isolate)
             {
-                changes.Add("A guest is briefly unreachable while an application is updated, so that a bad version can be rolled back.");
+                changes.Add(Setup.IsolationNote);
             }
         }
 

@@ -73,7 +73,9 @@ internal static class ScheduleEndpoints
         var problem = saved.Problem;
         if (protects)
         {
-            problem ??= await new SettingWrites(http, grains, clock).TurnProtectionOn(who, Setup.Recommended.ExcludeDeclined(book));
+            // This request says nothing about downtime, so isolation is left to its offer.
+            var setup = Setup.Recommended.ExcludeDeclined(book) with { Isolate = false };
+            problem ??= await new SettingWrites(http, grains, clock).TurnProtectionOn(who, setup);
         }
 
         problem ??= (await grains.Book().Put(schedule)).ToResult();

@@ -10,6 +10,9 @@ internal sealed record Setup
     public const string Guests = "guests";
 
     /// <summary>The one definition of the recommended setup. A new kind of change here also needs an <see cref="Offer"/>.</summary>
+    public const string IsolationNote =
+        "A container is briefly unreachable while an application is updated, so that a bad version can be rolled back.";
+
     public static readonly Setup Recommended = new()
     {
         Protect = true,

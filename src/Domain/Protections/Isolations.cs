@@ -21,11 +21,6 @@ public static class Isolations
     /// </summary>
     public static string? FindObstacle(Target machine, Protection policy)
     {
-        if (policy.Isolate is not true)
-        {
-            return "isolation is turned off in its protection";
-        }
-
         if (machine.Guest is not { } guest)
         {
             return "it is updated by its own agent, which needs the network";
@@ -34,6 +29,11 @@ public static class Isolations
         if (guest.Seen.Type is not GuestType.Lxc)
         {
             return IsolationObstacles.Vm;
+        }
+
+        if (policy.Isolate is not true)
+        {
+            return "isolation is turned off in its protection";
         }
 
         if (machine.Node.Means is not { Isolates: true })

@@ -93,6 +93,19 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         Assert.Equal(2, setup.Kept.Count(sentence => sentence.Contains("your schedule 'mine'", StringComparison.Ordinal)));
     }
 
+    [Theory]
+    [InlineData("presets/recommended", """{"schedules":false}""")]
+    [InlineData("schedules?protect=true", """{"name":"other","action":"patch-guests","when":"Monday 04:00"}""")]
+    public async Task Turning_snapshots_on_later_leaves_isolation_to_its_offer(string route, string body)
+    {
+        await fleet.Add("schedules", """{"name":"mine","action":"patch-guests","when":"Monday 02:00"}""");
+
+        await fleet.Add(route, body);
+
+        Assert.DoesNotContain("isolate", await Export("protections"));
+        Assert.Contains("isolate", await ListOffers());
+    }
+
     [Fact]
     public void The_setup_leaves_out_what_the_owner_has_declined() => Assert.Equal(
         new Setup { Protect = true, ApprovesDowntime = true },
@@ -176,7 +189,8 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         await Apply(Older.Replace("version: 2", "version: 3", StringComparison.Ordinal));
         var keptByVersion3 = (await Export()).ToJsonString();
         Assert.Equal(
-            ["block_bad_versions", "remove_bad_kernels", "accept_newer_versions", "debian_security"], newer.Where(keptByVersion3.Contains));
+            ["block_bad_versions", "isolate", "remove_bad_kernels", "accept_newer_versions", "debian_security"],
+            newer.Where(keptByVersion3.Contains));
 
         await Apply(Older.Replace("version: 2", "version: 4", StringComparison.Ordinal));
         var pruned = (await Export()).ToJsonString();
