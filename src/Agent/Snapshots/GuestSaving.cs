@@ -11,6 +11,8 @@ namespace NannyOrleans.Agent.Snapshots;
 /// <summary>Makes the snapshot or backup before one update, and removes the snapshots that are not needed after it.</summary>
 internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder order, JobSteps steps, StorageRoom room)
 {
+    private const int ApplicationDays = 7;
+
     // A snapshot that is about to finish is better left alone.
     private static readonly TimeSpan SnapshotAfterCancel = TimeSpan.FromSeconds(10);
 
@@ -96,12 +98,17 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         if (snapshot.Name != name)
         {
             var now = node.Clock.GetUtcNow();
-            var isStillWanted = order.IsNightly || snapshot.Name == firstOfBatch || UpgradeKeeping.Keeps(snapshot, now);
+            var isStillWanted = order.IsNightly || snapshot.Name == firstOfBatch || UpgradeKeeping.Keeps(snapshot, now)
+                || (!KeepsForWeek && IsOfApplication(snapshot));
             return (changed && !isStillWanted) || snapshot.Until < now;
         }
 
         return !changed || policy.KeepDays is 0;
     }
+
+    // Without keep_days, only an application's snapshot is made for a week.
+    private bool IsOfApplication(RestorePoint snapshot) => policy is { Isolate: true, KeepDays: null }
+        && snapshot.Until - snapshot.At is { } life && Math.Round(life.TotalDays) is ApplicationDays;
 
     private async Task<Evidence> InTurn(string step, SemaphoreSlim turn, Func<JobProgress, Task<Evidence>> work, JobProgress progress)
     {
@@ -231,7 +238,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         ThrowIfNotWanted(progress);
 
         // Also with keep_days 0 a person has a day to roll a failed update back.
-        var keepDays = Math.Max(1, policy.KeepDays ?? (KeepsForWeek ? 7 : 3));
+        var keepDays = Math.Max(1, policy.KeepDays ?? (KeepsForWeek ? ApplicationDays : 3));
         var description = GuestSnapshots.Description(node.Clock.GetUtcNow().AddDays(keepDays), order.Owner);
         if (cost.WithMemory)
         {
