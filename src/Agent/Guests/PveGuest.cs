@@ -56,12 +56,17 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
         return stops.FirstOrDefault(task => task.At.AddSeconds(1) >= since)?.User;
     }
 
-    /// <summary>True when Proxmox VE has started or rebooted this container since a time.</summary>
-    public bool WasStartedSince(DateTimeOffset time) => RunningTasks.Recent(Tasks())
-        .Any(task => task.Vmid == Vmid && task.Type is "vzstart" or "vzreboot" && task.At.AddSeconds(1) >= time);
+    /// <summary>When Proxmox VE last began to start or reboot this container, to the second; null if it has no such recent task.</summary>
+    public DateTimeOffset? FindLastStart() => RunningTasks.Recent(Tasks())
+        .Where(task => task.Vmid == Vmid && task.Type is "vzstart" or "vzreboot").Max(task => (DateTimeOffset?)task.At);
 
-    /// <summary>Waits for the tasks that work on the guest; false if one is still running after some minutes.</summary>
-    public Task<bool> UntilIdle() => Node.Until(IsIdle, StartTimeout);
+    /// <summary>Waits for a stop of this container that is still running, and says whether the container is stopped.</summary>
+    public async Task<bool> IsStoppedSoon()
+    {
+        bool IsStopping() => RunningTasks.On(Node.Host).Any(task => task.Type is "vzstop" && task.Id == Vmid.ToString());
+        await Node.Until(() => Task.FromResult(!IsStopping()), StartTimeout);
+        return await IsStopped();
+    }
 
     /// <summary>After a boot nothing can be changed until the node has quorum.</summary>
     public Task UntilQuorate() => Node.Until(async () => (await Placement()).Cluster.Quorate, TimeSpan.MaxValue);
@@ -205,6 +210,8 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
 
     private string Tasks() => HaFiles.Text(Node.Host, "/var/log/pve/tasks/active") ?? string.Empty;
 
+    private Task<bool> UntilIdle() => Node.Until(IsIdle, StartTimeout);
+
     private async Task<bool> IsIdle()
     {
         var isLocked = (await Read()).Conf.Lock is not null;
@@ -216,7 +223,7 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
     {
         if (task.Id == Vmid.ToString())
         {
-            return task.WorksOnGuests || task.Type is "vzstart" or "qmstart" or "vzstop";
+            return task.WorksOnGuests || task.Type is "vzstart" or "qmstart";
         }
 
         return isLocked && task is { Id: "", Type: "vzdump" };

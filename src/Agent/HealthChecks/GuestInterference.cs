@@ -25,6 +25,12 @@ internal static class GuestInterference
             return cause;
         }
 
+        // A stop that a start has followed, such as ours before a rollback, doesn't explain why the guest is stopped now.
+        if (guest.FindLastStart() is { } started && started > since)
+        {
+            since = started;
+        }
+
         if (outcome.Failed is [{ Id.Type: CheckType.Machine }] && guest.StoppedBy(since) is { } user && await guest.IsStopped())
         {
             return new(JobCode.ContainerNotRunning, $"{user} has stopped it");

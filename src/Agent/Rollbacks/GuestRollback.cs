@@ -17,6 +17,7 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
     internal const string Tag = "nanny-rolling-back";
 
     private const string StoppedEarly = "stopped-before-rollback";
+    private const string FoundStopped = "found-stopped";
 
     // Where no time was given, and for a rollback that is half done: that one must be finished, whatever the time.
     private static readonly TimeSpan UsualLockWait = TimeSpan.FromMinutes(15);
@@ -33,6 +34,9 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
 
     /// <summary>True when this agent or an earlier one has called <see cref="Stop"/>.</summary>
     public bool HasStopped => steps.Has(StoppedEarly);
+
+    /// <summary>True when that stop has succeeded, so that the guest had to be started even without a rollback.</summary>
+    public bool HasRebooted => steps.Has(FoundStopped);
 
     /// <summary>Stops the guest for <see cref="FindLastObstacle"/>. It is started again even if the rollback is refused.</summary>
     public async Task Stop()
@@ -66,6 +70,12 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
 
         await guest.UntilQuorate();
         var left = new List<ProbeResult>();
+        if (HasStopped && await guest.IsStoppedSoon())
+        {
+            // A backup job leaves a stopped guest stopped, however long it takes.
+            await steps.Once(FoundStopped, string.Empty);
+            await others.Wait(node.Clock.GetUtcNow() + CommandLimits.Backup);
+        }
 
         // The tag of an earlier rollback keeps the snapshot that it still needs.
         if (outcome.RolledBack || !wasLeftHalfDone)
@@ -75,7 +85,9 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
 
         if (probe is not null && steps.Has("tagged"))
         {
-            await PutBack($"{CheckId.Machine}", () => Start(outcome.RolledBack));
+            // A backup job may reach the guest between its rollback and its start.
+            var limit = outcome.RolledBack || HasRebooted ? UsualLockWait : TimeSpan.Zero;
+            await PutBack($"{CheckId.Machine}", () => Start(limit));
         }
 
         if (asked is not "" && (await guest.Placement()).HaAsked is "ignored")
@@ -324,16 +336,8 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
         return $"{cure} Run on {node.Name}: `{string.Join(" && ", commands)}`";
     }
 
-    // A backup job may reach the stopped guest before its start, and leaves it stopped.
-    private async Task Start(bool isRolledBack)
+    private async Task Start(TimeSpan lockWait)
     {
-        var lockWait = isRolledBack ? UsualLockWait : TimeSpan.Zero;
-        if (HasStopped)
-        {
-            lockWait = CommandLimits.Backup;
-            await guest.UntilIdle(); // an earlier agent's stop may still be running
-        }
-
         if (await guest.IsStopped())
         {
             await others.WhenFree(lockWait, guest.Start);

@@ -2,6 +2,7 @@ using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Isolations;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Rollbacks;
+using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Updates;
@@ -14,6 +15,7 @@ internal sealed class IsolatedRollback(ProtectedUpdate update, GuestIsolation is
 {
     private const string Held = "isolation-held";
     private const string Breached = "isolation-breach";
+    private const string Started = "the guest was started before its rollback";
 
     private readonly PveGuest guest = update.Guest!;
     private readonly JobSteps journal = update.Journal;
@@ -23,12 +25,13 @@ internal sealed class IsolatedRollback(ProtectedUpdate update, GuestIsolation is
 
     /// <summary>Says what the rollback command would lose if it ran now; null for nothing.</summary>
     /// <param name="by">How long to wait for a lock that keeps the guest from being stopped.</param>
+    /// <exception cref="StepException">The guest could not be stopped.</exception>
     public async Task<string?> FindLoss(DateTimeOffset by)
     {
         if (await isolation.HasHeld() && !journal.Has(Breached))
         {
             var breach = stoppedSince is null ? await StopBehindFilter(by) : null;
-            breach ??= await FindLaterStart();
+            breach ??= await guest.IsStopped() && !WasStarted() ? null : Started;
             await journal.Once(breach is null ? Held : Breached, breach ?? string.Empty);
             if (breach is null)
             {
@@ -41,7 +44,7 @@ internal sealed class IsolatedRollback(ProtectedUpdate update, GuestIsolation is
             return null;
         }
 
-        if (rollback.HasStopped && (!await guest.UntilIdle() || await guest.IsStopped()))
+        if (rollback.HasStopped && await guest.IsStoppedSoon())
         {
             return "a client may have written to the guest, which could not be checked because it was already stopped";
         }
@@ -49,43 +52,60 @@ internal sealed class IsolatedRollback(ProtectedUpdate update, GuestIsolation is
         return await update.Guard.PauseUnlessWritten(update.Evidence.Snapshot!.At);
     }
 
-    /// <summary>Adds to the isolation's report what the rollback, or its refusal, has shown.</summary>
-    public async Task Report(bool isRolledBack)
+    /// <summary>Ends the isolation after the rollback command. Somebody may have started the guest while that was launched.</summary>
+    public async Task EndIsolation()
+    {
+        if (journal.Has(Held) && WasStarted())
+        {
+            await journal.Once(Breached, Started);
+        }
+
+        await isolation.End();
+    }
+
+    /// <summary>Reports what the rollback has shown. A guest that was rebooted in vain gets its health checks again.</summary>
+    public async Task<Evidence> Conclude(Evidence back)
     {
         if (journal.Has(Breached))
         {
             isolation.NoteBreach(await journal.Once(Breached, string.Empty));
         }
-        else if (journal.Has(Held) && isRolledBack)
+        else if (journal.Has(Held) && back.RolledBack)
         {
             isolation.NoteLosslessRollback();
         }
+
+        if (back.RolledBack || !rollback.HasRebooted)
+        {
+            return back;
+        }
+
+        var checks = await journal.Once("after-refused-rollback", async () =>
+        {
+            var outcome = await update.Checker.CheckAfter(update.Evidence.Before!, isBooting: true);
+            return new Evidence { Failed = outcome.Failed.ToProbes() };
+        });
+        update.Evidence = update.Evidence with { Failed = [.. update.Evidence.Failed!.UnionBy(checks.Failed!, check => check.Name)] };
+        var start = back.StillFailing?.FirstOrDefault(check => check.Name == $"{CheckId.Machine}");
+        var state = start is null ? "has been started again" : $"could not be started again ({start.Problem})";
+        return back with { NoRollback = $"{back.NoRollback}. The guest was stopped for the rollback, and {state}" };
     }
 
     // Paused services accept no write that the stop would then kill, should the filter end first.
     private async Task<string?> StopBehindFilter(DateTimeOffset by)
     {
         string? breach = null;
-        try
+        await new GuestLock(guest).WhenFree(by - guest.Node.Clock.GetUtcNow(), async () =>
         {
-            await new GuestLock(guest).WhenFree(by - guest.Node.Clock.GetUtcNow(), async () =>
+            stoppedSince = guest.Node.Clock.GetUtcNow();
+            breach = await isolation.FindBreach(update.Guard.Pause);
+            if (breach is null)
             {
-                stoppedSince = guest.Node.Clock.GetUtcNow();
-                breach = await isolation.FindBreach(update.Guard.Pause);
-                if (breach is null)
-                {
-                    await rollback.Stop();
-                }
-            });
-        }
-        catch (StepException failure)
-        {
-            return $"the guest could not be stopped ({PlainText.Of(failure.Message, 300)})";
-        }
-
+                await rollback.Stop();
+            }
+        });
         return breach ?? await isolation.FindBreachAfterStop();
     }
 
-    private async Task<string?> FindLaterStart() =>
-        await guest.IsStopped() && !guest.WasStartedSince(stoppedSince!.Value) ? null : "the guest was started before its rollback";
+    private bool WasStarted() => guest.FindLastStart()?.AddSeconds(1) >= stoppedSince;
 }

@@ -239,7 +239,8 @@ internal sealed class Judge : IUpdateStep
 
         if (sequel is PostUpdateAction.RollBack)
         {
-            update.Evidence = update.Evidence.After(await RollBack(update, isolation));
+            var back = await RollBack(update, isolation);
+            update.Evidence = update.Evidence.After(back);
             await update.Warn(() => update.Checker.NeverRestartAgain(update.Evidence.ListServicesDownAfterRollback()));
         }
 
@@ -319,7 +320,7 @@ internal sealed class Judge : IUpdateStep
         if (isolated is not null)
         {
             rollback.FindLastObstacle = () => isolated.FindLoss(by);
-            rollback.AfterCommand = () => isolation!.End();
+            rollback.AfterCommand = isolated.EndIsolation;
         }
         else if (update.Journal.Has("writes"))
         {
@@ -344,12 +345,7 @@ internal sealed class Judge : IUpdateStep
             await update.Guard.ResumeIfPaused();
         }
 
-        if (isolated is not null)
-        {
-            await isolated.Report(back.RolledBack);
-        }
-
-        return back;
+        return isolated is null ? back : await isolated.Conclude(back);
     }
 
     // A release upgrade may have run for an hour when its host crashes. It writes its log all the time.

@@ -12,7 +12,7 @@ public sealed record IsolationReport
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Obstacle { get; init; }
 
-    /// <summary>Why a client may have reached the guest anyway; null if the isolation held.</summary>
+    /// <summary>Why a client may have reached the guest anyway. After a good update, only an early end of the filter is reported.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Breach { get; init; }
 

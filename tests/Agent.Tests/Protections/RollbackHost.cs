@@ -115,9 +115,11 @@ internal sealed class RollbackHost : IDisposable
     public Task<Evidence> RollBack(TimeSpan? allowed = null)
     {
         var job = NewJob(allowed ?? TimeSpan.FromMinutes(15));
-        var steps = new JobSteps(Files.Host, new JobJournal(Files.Host, Clock).Add(job), TimeProvider.System, default);
-        return new GuestRollback(new(Node, new(vmid)), steps).Run(Snapshot, job.StartBy, probe: null);
+        return PrepareRollback(job).Run(Snapshot, job.StartBy, probe: null);
     }
+
+    public GuestRollback PrepareRollback(RollBackGuest job) => new(
+        new(Node, new(vmid)), new JobSteps(Files.Host, new JobJournal(Files.Host, Clock).Add(job), TimeProvider.System, default));
 
     /// <summary>Runs commands as a person does on the host; throws when they fail.</summary>
     public Task<string> Shell(string commands) => Node.Run("sh", "-c", commands);

@@ -75,6 +75,12 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
 
         Assert.Contains("lab-library", await Node.Ctl("revert", $"{guest.Vmid}", "lab-library", "--yes"));
         Assert.Equal("1 2 1", await guest.ReadVersions());
+
+        var kept = Node.Snapshots(guest.Vmid)[0];
+        await guest.Offer("lab-library", "3");
+        await Node.Ends(Node.Start(guest.Vmid), null);
+        Assert.Equal("3 2 1", await guest.ReadVersions());
+        Assert.Contains(kept, Node.Snapshots(guest.Vmid));
     }
 
     [Fact]
@@ -256,7 +262,7 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         await Node.Pct("delsnapshot", $"{guest.Vmid}", Node.Snapshots(guest.Vmid)[0]);
         File.Delete(pause);
 
-        Assert.Contains("does not exist", ReadMessage(await Node.Ends(id, "probe-failed")));
+        Assert.Matches("does not exist.*has been started again", ReadMessage(await Node.Ends(id, "probe-failed")));
         Assert.True(await IsRunning(guest));
     }
 

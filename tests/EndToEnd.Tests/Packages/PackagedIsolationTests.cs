@@ -56,13 +56,18 @@ public sealed class PackagedIsolationTests(Releases releases) : IClassFixture<Re
     {
         await guest.Offer("lab-tool", "2", $"touch /hold; {Hold}");
         await using var update = node.Start(BuildCtl($"install lxc-{guest.Vmid} --yes"));
-        await guest.Run("until [ -e /held ]; do sleep 0.2; done");
-        Assert.Contains("Isolation of a guest", await node.Succeed("systemctl list-units 'nannyagent-*' --full"));
+        await Waiting.Until(() => guest.Run("ls /held || true"), file => file is not "", "the installation");
+        try
+        {
+            Assert.Contains("Isolation of a guest", await node.Succeed("systemctl list-units 'nannyagent-*' --full"));
+            await node.Succeed("systemctl kill --signal KILL --kill-whom main nannyagent");
+            await guest.AssertNothingIsLost();
+        }
+        finally
+        {
+            await guest.Run("rm /held");
+        }
 
-        await node.Succeed("systemctl kill --signal KILL --kill-whom main nannyagent");
-
-        await guest.AssertNothingIsLost();
-        await guest.Run("rm /held");
         await update.Line("Its isolation did not hold, because the agent was restarted");
     }
 

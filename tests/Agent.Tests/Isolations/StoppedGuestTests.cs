@@ -1,0 +1,54 @@
+using NannyOrleans.Agent.Guests;
+using NannyOrleans.Agent.HealthChecks;
+using NannyOrleans.Agent.Tests.Protections;
+using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
+
+namespace NannyOrleans.Agent.Tests.Isolations;
+
+/// <summary>What can happen to an isolated guest between its stop and its rollback.</summary>
+public sealed class StoppedGuestTests : IDisposable
+{
+    private const string MarkRunning = "echo 0: 2 0 00010000 0001 01 1 @$root/var/lib/lxc/100/command >>$root/proc/net/unix";
+
+    private readonly RollbackHost host = new();
+
+    public void Dispose() => host.Dispose();
+
+    [Theory]
+    [InlineData("vzstop:100", true)]
+    [InlineData("vzstop:100 vzstart:100", false)]
+    [InlineData("vzstop:100 vzstart:101", true)]
+    [InlineData("vzstop:100 vzstart:100 vzshutdown:100", true)]
+    public async Task A_stop_only_counts_as_its_owners_if_no_start_has_followed(string tasks, bool isOwners)
+    {
+        var since = host.Clock.GetUtcNow();
+        var first = since.ToUnixTimeSeconds();
+        var lines = tasks.Split(' ').Select((task, index) => $"UPID:pve1:2:2:{first + (5 * index):X8}:{task}:root@pam: 1\n");
+        host.Files.Write("var/log/pve/tasks/active", string.Concat(lines.Reverse()));
+        var silence = new HealthOutcome([new(CheckId.Machine, FailureType.Stopped)], Doubt: null);
+
+        Assert.Equal(isOwners, await GuestInterference.Find(new(host.Node, new(100)), silence, since) is not null);
+    }
+
+    [Fact]
+    public async Task It_is_started_again_after_a_backup_that_has_outlasted_the_time_for_its_rollback()
+    {
+        var job = host.NewJob(allowed: TimeSpan.FromSeconds(20));
+        var rollback = host.PrepareRollback(job);
+        rollback.FindLastObstacle = async () =>
+        {
+            await rollback.Stop();
+            return null;
+        };
+        host.Once("before-rollback", RollbackHost.BackupBegins);
+        host.Once("before-start", $"grep -q ^lock: $conf || {MarkRunning}");
+        host.RemoveAfter("lock: backup\n", TimeSpan.FromMinutes(20));
+
+        var outcome = await rollback.Run(RollbackHost.Snapshot, job.StartBy, probe: () => throw new InvalidOperationException());
+
+        Assert.Contains("still locked (backup)", outcome.NoRollback);
+        Assert.False(await new PveGuest(host.Node, new(100)).IsStopped());
+        Assert.Empty(outcome.StillFailing!);
+    }
+}
