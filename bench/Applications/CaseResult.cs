@@ -6,6 +6,9 @@ internal sealed record CaseResult(Case Case, CaseState State)
     /// <summary>The outages of the application's page.</summary>
     public required IReadOnlyList<Outage> Outages { get; init; }
 
+    /// <summary>The longest outage of a client that keeps its connection; null if the case has none.</summary>
+    public required double? KeptAliveOutageSeconds { get; init; }
+
     /// <summary>The error of a client that is still failing; null if all work.</summary>
     public required string? Symptom { get; init; }
 

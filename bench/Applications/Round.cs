@@ -188,6 +188,8 @@ internal sealed class Round(string folder, string logs, bool measuresDowntime)
         await roster.ForEach(async guest => results.Add(guest, new(guest.Case, await guest.Inspect(product))
         {
             Outages = [.. timeline.ListOutages(guest.Clients[0])],
+            KeptAliveOutageSeconds = guest.Clients.Where(client => client.Name.EndsWith("/kept-alive", StringComparison.Ordinal))
+                .Max(client => (double?)timeline.ListOutages(client).Select(outage => outage.Seconds).DefaultIfEmpty().Max()),
             Symptom = guest.Clients.Where(timeline.IsDown).Select(timeline.FindLastProblem).FirstOrDefault(),
             Alert = morning.ShowsAsFine(guest.Guest) ? null : morning.FindReport(guest.Guest),
             Stores = stores.FindAll(guest.Owns),

@@ -44,6 +44,12 @@ internal static class Summary
             .Join(results, result => result.Case.Name, copy => copy.Case.LiveCopyOf, (one, copy) => one.OutageSeconds - copy.OutageSeconds)
             .Order().ToList();
         Console.WriteLine($"Extra downtime of the isolated upgrades: {string.Join(", ", extras.Select(extra => $"{extra:F0} s"))}");
+        foreach (var result in results.Where(result => result is { State.CanBeIsolated: true, KeptAliveOutageSeconds: not null }))
+        {
+            Console.WriteLine($"{result.Case.Name}: new connections failed for {result.OutageSeconds:F0} s, "
+                + $"and a busy one for {result.KeptAliveOutageSeconds:F0} s");
+        }
+
         if (extras.Count > 0)
         {
             Figures.AtMost("extra-downtime-median", (extras[(extras.Count - 1) / 2] + extras[extras.Count / 2]) / 2, "s", 20);
