@@ -87,7 +87,7 @@ internal sealed class Round(string folder, string logs, bool measuresDowntime)
         }
     }
 
-    private static async Task StartServer(Site site)
+    private async Task StartServer(Site site)
     {
         await site.Boot(Guest.Server);
         await Command.Run(site.Lab.BuildCommand(Guest.Server, Scripts.BuildCommand("set-up.sh", Guest.Server.Name)));
