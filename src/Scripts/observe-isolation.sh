@@ -26,10 +26,12 @@ observe_isolation() {
     echo end
 }
 
-# Prints one process of each network namespace.
+# Prints the lowest pid of each network namespace, because a later process, such as a database's worker, may soon be gone.
 list_network_namespaces() {
     # shellcheck disable=SC2012 # one process for all links
-    ls -l /proc/[0-9]*/ns/net | awk '/net:/ && !seen[$NF]++ { split($(NF - 2), path, "/"); print path[3] }'
+    ls -l /proc/[0-9]*/ns/net | awk '
+        /net:/ { split($(NF - 2), path, "/"); if (!($NF in lowest) || path[3] + 0 < lowest[$NF]) lowest[$NF] = path[3] + 0 }
+        END { for (network in lowest) print lowest[network] }'
 }
 
 observe_links() {
