@@ -140,7 +140,7 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
         }
     }
 
-    /// <summary>The same for a guest that has just been stopped, whose sockets can still send for as long as its interfaces exist.</summary>
+    /// <summary>The same for a guest that has just been stopped, whose sockets can send until its interfaces are gone.</summary>
     public async Task<string?> FindBreachAfterStop()
     {
         try

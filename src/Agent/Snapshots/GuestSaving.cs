@@ -11,8 +11,6 @@ namespace NannyOrleans.Agent.Snapshots;
 /// <summary>Makes the snapshot or backup before one update, and removes the snapshots that are not needed after it.</summary>
 internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder order, JobSteps steps, StorageRoom room)
 {
-    private const int ApplicationDays = 7;
-
     // A snapshot that is about to finish is better left alone.
     private static readonly TimeSpan SnapshotAfterCancel = TimeSpan.FromSeconds(10);
 
@@ -89,26 +87,24 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     /// </summary>
     public async Task Prune(bool changed)
     {
-        var firstOfBatch = BatchKeeping.FirstOf(order, (await guest.Read()).Ours());
-        await guest.Remove(snapshot => IsUnwanted(snapshot, changed, firstOfBatch));
+        var snapshots = (await guest.Read()).Ours();
+        var own = Array.Find(snapshots, snapshot => snapshot.Name == name);
+        var firstOfBatch = BatchKeeping.FirstOf(order, snapshots);
+        await guest.Remove(snapshot => IsUnwanted(snapshot, own, changed, firstOfBatch));
     }
 
-    private bool IsUnwanted(RestorePoint snapshot, bool changed, string? firstOfBatch)
+    private bool IsUnwanted(RestorePoint snapshot, RestorePoint? own, bool changed, string? firstOfBatch)
     {
         if (snapshot.Name != name)
         {
             var now = node.Clock.GetUtcNow();
             var isStillWanted = order.IsNightly || snapshot.Name == firstOfBatch || UpgradeKeeping.Keeps(snapshot, now)
-                || (!KeepsForWeek && IsOfApplication(snapshot));
+                || ApplicationKeeping.Keeps(snapshot, own, policy);
             return (changed && !isStillWanted) || snapshot.Until < now;
         }
 
         return !changed || policy.KeepDays is 0;
     }
-
-    // Without keep_days, only an application's snapshot is made for a week.
-    private bool IsOfApplication(RestorePoint snapshot) => policy is { Isolate: true, KeepDays: null }
-        && snapshot.Until - snapshot.At is { } life && Math.Round(life.TotalDays) is ApplicationDays;
 
     private async Task<Evidence> InTurn(string step, SemaphoreSlim turn, Func<JobProgress, Task<Evidence>> work, JobProgress progress)
     {
@@ -238,7 +234,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         ThrowIfNotWanted(progress);
 
         // Also with keep_days 0 a person has a day to roll a failed update back.
-        var keepDays = Math.Max(1, policy.KeepDays ?? (KeepsForWeek ? ApplicationDays : 3));
+        var keepDays = Math.Max(1, policy.KeepDays ?? (KeepsForWeek ? ApplicationKeeping.Days : 3));
         var description = GuestSnapshots.Description(node.Clock.GetUtcNow().AddDays(keepDays), order.Owner);
         if (cost.WithMemory)
         {

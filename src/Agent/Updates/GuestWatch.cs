@@ -59,6 +59,7 @@ internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder o
             var now = guest.Node.Clock.GetUtcNow();
             var firstOfBatch = BatchKeeping.FirstOf(order, snapshots);
             await guest.Remove(snapshot => snapshot.Name != firstOfBatch
+                && (!ApplicationKeeping.Keeps(snapshot, own, order.Policy) || snapshot.Until < now)
                 && (!order.IsNightly || snapshot.Name == own?.Name || snapshot.Until < now)
                 && !snapshot.Kept && !UpgradeKeeping.Keeps(snapshot, now) && (order.Policy.KeepDays is 0 || snapshot.At < own?.At));
         }
