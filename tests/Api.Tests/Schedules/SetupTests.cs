@@ -102,8 +102,8 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
 
         await fleet.Add(route, body);
 
+        Assert.Contains("snapshot-or-backup", await Export("protections"));
         Assert.DoesNotContain("isolate", await Export("protections"));
-        Assert.Contains("isolate", await ListOffers());
     }
 
     [Fact]
