@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
@@ -80,6 +81,42 @@ public sealed class DependencyTests
         await fleet.OpenAlerts(AlertKind.PatchFailed, 0);
 
         ProbeResult[] Failing(Job job) => job.Protection?.Look is { IsWorse: true } && !isFixed ? Broken : [];
+    }
+
+    [Theory]
+    [InlineData("db", false, true, "app proxy")]
+    [InlineData("db", true, true, "app proxy")]
+    [InlineData("proxy", false, true, "")] // nothing depends on it
+    [InlineData("db", false, false, "")]
+    [InlineData("db", true, false, "")]
+    public async Task A_manual_update_that_may_isolate_a_guest_checks_its_dependents_before_and_afterwards(
+        string name, bool isBatch, bool isolates, string expected)
+    {
+        await using var fleet = await Start();
+        var groups = fleet.Grains.GetGrain<IGroupsGrain>(0);
+        await groups.Protect(ProtectionScopes.Default, new() { Method = ProtectionMethod.Snapshot, Revert = true, Isolate = isolates });
+        await groups.Protect((await fleet.Machine("proxy")).Id, new() { Revert = false });
+
+        if (isBatch)
+        {
+            await fleet.Batch(PatchMode.Apply, guest => guest.Name == name);
+        }
+        else
+        {
+            await fleet.End(await fleet.Install(name));
+        }
+
+        await fleet.Until(fleet.Grains.GetGrain<IUnfinishedBatchesGrain>(0).All, batches => batches.Count is 0, "the end of the checks");
+        var checkedBefore = fleet.Done.TakeWhile(work => work.Job is not PatchGuest).Select(work => work.Name);
+        Assert.Equal(expected, string.Join(' ', checkedBefore.Order()));
+        Assert.Equal(expected, string.Join(' ', NamesOf(fleet, IsAfterRun)));
+        Assert.All(fleet.Done.Where(work => IsAfterRun(work.Job)), work =>
+        {
+            var order = work.Job.Protection!;
+            Assert.Equal(Healthy, order.Before);
+            Assert.Equal(work.Name is "app", order.Look!.Repair is not null);
+            Assert.True(order.Providers!.Single(provider => provider.Name is "db").WasChanged);
+        });
     }
 
     [Fact]

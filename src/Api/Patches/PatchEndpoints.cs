@@ -7,6 +7,7 @@ using NannyOrleans.Contracts.Batches;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Grains.Dependencies;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
 
@@ -35,8 +36,8 @@ internal static class PatchEndpoints
     }
 
     internal static async Task<Results<Accepted<PatchView>, Accepted<BatchView>, ValidationProblem, ProblemHttpResult>> Start(
-        JsonBody<PatchRequest> body, Requester who, IGrainFactory grains, PatchSettings settings, OperationLog log, TimeProvider clock,
-        AnswerNotice notice)
+        JsonBody<PatchRequest> body, Requester who, IGrainFactory grains, PatchSettings settings, DependencyCache dependencies,
+        OperationLog log, TimeProvider clock, AnswerNotice notice)
     {
         var errors = body.Value.Errors(settings.Sources, clock.GetUtcNow());
         if (errors.Count > 0)
@@ -45,12 +46,13 @@ internal static class PatchEndpoints
         }
 
         notice.SayTime("start_at", body.Value.StartAt, clock.GetUtcNow());
-        return await StartChecked(body.Value.Resolved(settings.Sources), who, grains, settings, log, clock);
+        return await StartChecked(body.Value.Resolved(settings.Sources), who, grains, settings, dependencies, log, clock);
     }
 
     /// <summary>Starts what a request without errors asks for.</summary>
     internal static async Task<Results<Accepted<PatchView>, Accepted<BatchView>, ValidationProblem, ProblemHttpResult>> StartChecked(
-        PatchRequest request, Requester who, IGrainFactory grains, PatchSettings settings, OperationLog log, TimeProvider clock)
+        PatchRequest request, Requester who, IGrainFactory grains, PatchSettings settings, DependencyCache dependencies, OperationLog log,
+        TimeProvider clock)
     {
         var id = PatchStart.NewId(clock.GetUtcNow());
 
@@ -79,7 +81,7 @@ internal static class PatchEndpoints
 
         try
         {
-            var queued = await grains.Start(settings, log, id, request, target, who.Name, clock.GetUtcNow());
+            var queued = await grains.Start(settings, dependencies, log, id, request, target, who.Name, clock.GetUtcNow());
             return queued.IsRefused
                 ? TypedResults.Problem(queued.Refusal.ToProblem())
                 : TypedResults.Accepted($"/api/patches/{queued.Value.Id}", PatchView.Of(queued.Value, output: null));

@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.Dependencies;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
@@ -24,8 +25,8 @@ internal static class PatchStart
     /// </summary>
     /// <returns>The operation, or why there is none.</returns>
     internal static async Task<Outcome<OperationRecord>> Start(
-        this IGrainFactory grains, PatchSettings settings, OperationLog log, JobId id, PatchRequest request, Target target,
-        string requestedBy, DateTimeOffset now)
+        this IGrainFactory grains, PatchSettings settings, DependencyCache dependencies, OperationLog log, JobId id, PatchRequest request,
+        Target target, string requestedBy, DateTimeOffset now)
     {
         var run = request.DryRun is { } asked ? await grains.GetGrain<IOperationGrain>(asked.Value).Get() : null;
         var plan = request.DryRun is { } named ? PinnedPlan.Of(named, run, target.Id) : null;
@@ -57,7 +58,7 @@ internal static class PatchStart
             return entry.Refusal;
         }
 
-        return await log.Start(entry.Value.Operation, () => grains.QueueInTurn(entry.Value, order, target));
+        return await log.Start(entry.Value.Operation, () => grains.QueueInTurn(entry.Value, order, target, dependencies));
     }
 
     /// <summary>Refuses an order while a silo that could get it wrong has not been upgraded; null otherwise.</summary>

@@ -7,6 +7,7 @@ using NannyOrleans.Contracts.Batches;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Contracts.Reboots;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Grains.Dependencies;
 using NannyOrleans.Grains.Operations;
 
 namespace NannyOrleans.Api.Reboots;
@@ -22,8 +23,8 @@ internal static class ServiceRestartEndpoints
             .AnswersOneOf(StatusCodes.Status202Accepted, typeof(PatchView), typeof(BatchView));
 
     internal static async Task<Results<Accepted<PatchView>, Accepted<BatchView>, ValidationProblem, ProblemHttpResult>> Start(
-        JsonBody<ServiceRestartRequest> body, Requester who, IGrainFactory grains, PatchSettings settings, OperationLog log,
-        TimeProvider clock)
+        JsonBody<ServiceRestartRequest> body, Requester who, IGrainFactory grains, PatchSettings settings, DependencyCache dependencies,
+        OperationLog log, TimeProvider clock)
     {
         var request = body.Value.AsPatch(who.Name);
         var errors = request.Errors(settings.Sources, clock.GetUtcNow());
@@ -42,6 +43,6 @@ internal static class ServiceRestartEndpoints
             return Problems.Invalid(errors);
         }
 
-        return await PatchEndpoints.StartChecked(request, who, grains, settings, log, clock);
+        return await PatchEndpoints.StartChecked(request, who, grains, settings, dependencies, log, clock);
     }
 }

@@ -102,7 +102,7 @@ public static class BatchMachine
         return target switch
         {
             { Refusal: not null } when batch.Cancelled =>
-                new(target.Operation, JobOutcome.Cancelled, "Cancelled while waiting for its groups."),
+                new(target.Operation, JobOutcome.Cancelled, "Cancelled while waiting for its turn."),
             { Refusal: { } refusal } => new(target.Operation, JobOutcome.Failed, refusal.Message) { Code = refusal.Code },
             { Step: BatchStep.Waiting } => new(target.Operation, JobOutcome.Accepted, waits.GetValueOrDefault(target.Operation)),
             _ => null,

@@ -43,13 +43,17 @@ public sealed record BatchState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? DownloadBatch { get; init; }
 
-    /// <summary>The health checks of all guests around the batch of a scheduled run; null for other batches.</summary>
+    /// <summary>The health checks of other guests around the batch; null when it has none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RunChecks? Checks { get; init; }
 
     /// <summary>True until those checks have ended.</summary>
     [JsonIgnore]
     public bool HasChecksLeft => Checks is { Stage: not RunCheckStage.Done };
+
+    /// <summary>When its work may begin.</summary>
+    [JsonIgnore]
+    public DateTimeOffset BeginsAt => Order?.StartAt > CreatedAt ? Order.StartAt.Value : CreatedAt;
 
     /// <summary>True when the batch installs or restarts.</summary>
     [JsonIgnore]

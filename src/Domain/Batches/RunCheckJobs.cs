@@ -58,7 +58,7 @@ public static class RunCheckJobs
     /// <summary>Returns when the work stops waiting for the checks before it, which must not use up a short window.</summary>
     public static DateTimeOffset FindDeadlineBefore(BatchState batch)
     {
-        var began = batch.CreatedAt;
+        var began = batch.BeginsAt;
         var waiting = batch.Targets.Where(target => target.Step is BatchStep.Waiting);
         var halfOfTimeLeft = (waiting.Min(target => target.StartBy) - began) / 2;
         return began + (halfOfTimeLeft < BeforeTimeout ? halfOfTimeLeft.Value : BeforeTimeout);
@@ -94,8 +94,8 @@ public static class RunCheckJobs
         DateTimeOffset now)
     {
         // A list that is cut short would have services restarted that must not be.
-        var mayRepair = batch.Checks!.Repairable.Contains(guest.Guest.Id) && now < batch.Order!.StartBy
-            && neverRestarted.Count <= ServiceRestart.MaxNever;
+        var mayRepair = batch.Checks!.Repairable.Contains(guest.Guest.Id) && neverRestarted.Count <= ServiceRestart.MaxNever
+            && (batch.Checks.Dependents is not null || now < batch.Order!.StartBy);
         var look = new LaterLook([], IsWorse: false) { IsAfterRun = true, Repair = mayRepair ? new(neverRestarted) : null };
         var prepared = Prepare(batch, IdAfter(batch, guest), guest.Target, order with { Look = look }, now);
         if (prepared.Value is not { } entry)

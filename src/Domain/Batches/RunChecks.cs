@@ -3,13 +3,17 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Batches;
 
-/// <summary>The progress of the health checks of all guests before and after the batch of a scheduled run.</summary>
+/// <summary>The progress of the health checks of guests before and after a batch.</summary>
 /// <param name="Stage">The present stage.</param>
 /// <param name="Since">When that stage began, by the server's clock.</param>
 public sealed record RunChecks(RunCheckStage Stage, DateTimeOffset Since)
 {
     /// <summary>The ids of the guests in which the check after the run may restart a broken service.</summary>
     public IReadOnlyList<string> Repairable { get; init; } = [];
+
+    /// <summary>The ids of the guests that <see cref="DependentChecks"/> has chosen; null in a scheduled run, which checks all.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Dependents { get; init; }
 
     /// <summary>Returns the same checks in another stage.</summary>
     public RunChecks MoveTo(RunCheckStage stage, DateTimeOffset now) =>

@@ -41,6 +41,10 @@ public sealed class ConnectedGuests
     public IEnumerable<ConnectedGuest> WalkProviders(ConnectedGuest guest) =>
         graphs[guest.Cluster].WalkProviders(guest.Guest.Vmid).Select(provider => Find(provider.Id)).OfType<ConnectedGuest>();
 
+    /// <inheritdoc cref="DependencyGraph.WalkDependents"/>
+    public IEnumerable<ConnectedGuest> WalkDependents(ConnectedGuest guest) =>
+        graphs[guest.Cluster].WalkDependents(guest.Guest.Vmid).Select(dependent => Find(dependent.Id)).OfType<ConnectedGuest>();
+
     /// <inheritdoc cref="DependencyGraph.WalkBackends"/>
     public IEnumerable<GuestView> WalkBackends(ConnectedGuest guest) => graphs[guest.Cluster].WalkBackends(guest.Guest.Vmid);
 

@@ -18,11 +18,8 @@ public static class RunChanges
     /// <summary>True when a task was done by the run of a batch, which may also be that of the run's second tries or checks.</summary>
     public static bool IsInRun(OperationRecord task, JobId batch)
     {
-        if (task.Batch is not { } own)
-        {
-            return false;
-        }
-
+        // A batch of one has the id of its task, which names no batch.
+        var own = task.Batch ?? task.Id;
         JobId[] batches = [own, DeriveSecondTries(own)];
         return batches.Any(candidate => candidate == batch || DeriveChecksAfter(candidate) == batch);
     }

@@ -40,7 +40,7 @@ internal sealed partial class BatchGrain(
 
     private DependencyTurns Turns => field ??= new(Guests, new(GrainFactory, history), clock);
 
-    private RunChecker Checker => field ??= new(GrainFactory, history, Guests, nodes.Value.GuestJobsAtOnce, clock);
+    private RunChecker Checker => field ??= new(GrainFactory, history, Statuses, Guests, nodes.Value.GuestJobsAtOnce, clock);
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -186,6 +186,7 @@ internal sealed partial class BatchGrain(
             if (await FindGroups(rules))
             {
                 await Store(await Turns.TakeTurnsIfNeeded(stored.State));
+                await Store(await Checker.AddDependentChecks(stored.State));
                 await Store(await Checker.Advance(stored.State));
                 await (stored.State.TakesTurns ? TakeTurns(rules) : StartAll());
             }

@@ -67,9 +67,10 @@ internal sealed class DependencyTurns(BatchGuests guests, ProviderReader provide
     {
         if (IsCheckingBefore(batch))
         {
+            var reason = batch.Checks!.Dependents is null ? "the health checks before the run" : "the health checks of dependent guests";
             foreach (var target in batch.Targets)
             {
-                waits[target.Operation] = "the health checks before the run";
+                waits[target.Operation] = reason;
             }
         }
         else if (order is not null)

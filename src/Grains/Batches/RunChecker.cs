@@ -14,10 +14,16 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Grains.Batches;
 
 /// <summary>
-/// Checks the health of all guests before and after the batch of a scheduled run. Only the stage is stored: the ids of the checks follow
-/// from the batch, so their progress is read from the history again after a crash.
+/// Checks the health of guests before and after a batch: all of them for a scheduled run, and otherwise the <see cref="DependentChecks"/>.
+/// Only the stage is stored: the ids of the checks follow from the batch, so their progress is read from the history again after a crash.
 /// </summary>
-internal sealed class RunChecker(IGrainFactory grains, IOperationHistory history, BatchGuests guests, int perHost, TimeProvider clock)
+internal sealed class RunChecker(
+    IGrainFactory grains,
+    IOperationHistory history,
+    Func<Task<IReadOnlyDictionary<string, OperationStatus>>> readStatuses,
+    BatchGuests guests,
+    int perHost,
+    TimeProvider clock)
 {
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan DiscoveryTimeout = TimeSpan.FromSeconds(30);
@@ -34,6 +40,45 @@ internal sealed class RunChecker(IGrainFactory grains, IOperationHistory history
     private HashSet<NodeKey>? unreported;
     private DateTimeOffset? idleSince;
     private Dictionary<string, string>? changed;
+    private bool hasLookedForDependents;
+
+    /// <summary>Adds the checks of dependent guests to a batch that may isolate their providers.</summary>
+    public async Task<BatchState> AddDependentChecks(BatchState batch)
+    {
+        if (hasLookedForDependents || !DependentChecks.MayBeNeeded(batch))
+        {
+            return batch;
+        }
+
+        var scopes = (await grains.GetGrain<IGroupsGrain>(0).All()).Protections;
+        var asked = batch.Order!.Protection ?? new();
+        var isolated = batch.Targets.Where(target => target.Step is BatchStep.Waiting)
+            .Select(target => (target.AgentId, Policy: asked.Over(ProtectionScopes.Of(scopes, target.AgentId, target.Groups ?? []))))
+            .Where(target => target.Policy.Isolate is true).ToArray();
+        var dependents = new HashSet<ConnectedGuest>(ReferenceEqualityComparer.Instance);
+        if (isolated.Length > 0)
+        {
+            var known = await guests.Get(batch, MaxAge);
+            dependents.UnionWith(isolated.SelectMany(target => DependentChecks.ListAffected(known, target.AgentId, target.Policy)));
+        }
+
+        var repairable = new List<string>();
+        foreach (var dependent in dependents)
+        {
+            if (DependentChecks.MayRepair(dependent, (await ReadProtection(batch, dependent)).Order.Policy))
+            {
+                repairable.Add(dependent.Guest.Id);
+            }
+        }
+
+        hasLookedForDependents = true;
+        var checks = new RunChecks(RunCheckStage.Before, clock.GetUtcNow())
+        {
+            Dependents = [.. dependents.Select(dependent => dependent.Guest.Id)],
+            Repairable = repairable,
+        };
+        return dependents.Count is 0 ? batch : batch with { Checks = checks, TakesTurns = true };
+    }
 
     /// <summary>Queues the checks that are due, and returns the batch in its next stage once the present one is over.</summary>
     public async Task<BatchState> Advance(BatchState batch)
@@ -72,9 +117,16 @@ internal sealed class RunChecker(IGrainFactory grains, IOperationHistory history
         }
 
         var statuses = await history.StatusesOf(RunChanges.DeriveChecksBefore(batch.Id!.Value));
-        var checkable = (await guests.Get(batch, MaxAge)).All.Where(RunCheckJobs.CanCheck).ToArray();
+        var known = await guests.Get(batch, MaxAge);
+        var dependents = batch.Checks!.Dependents;
+        var checkable = (dependents?.Select(known.Find).OfType<ConnectedGuest>() ?? known.All).Where(RunCheckJobs.CanCheck).ToArray();
         var all = checkable.Select(guest => Check.Of(guest, RunCheckJobs.IdBefore(batch, guest), statuses));
         var unfinished = all.Where(check => IsUnfinished(check, RunCheckJobs.BeforeTimeout / 2, now)).ToArray();
+        if (unfinished is [] && dependents is not null)
+        {
+            return RunCheckStage.Work;
+        }
+
         if (unfinished is [])
         {
             // The order of the work should know the connections that these checks have caused.
@@ -109,7 +161,7 @@ internal sealed class RunChecker(IGrainFactory grains, IOperationHistory history
 
     private async Task<RunCheckStage> AwaitWork(BatchState batch, DateTimeOffset now)
     {
-        var statuses = await history.StatusesOf(batch.Id!.Value);
+        var statuses = await readStatuses();
         var unended = batch.Targets.Where(target => BatchSources.IsUnended(target, statuses)).ToArray();
         if (unended is not [])
         {
@@ -186,7 +238,7 @@ internal sealed class RunChecker(IGrainFactory grains, IOperationHistory history
     {
         foreach (var kind in (OperationKind[])[OperationKind.Patch, OperationKind.Reboot, OperationKind.Rollback])
         {
-            var query = new OperationQuery(kind, 0, MostOtherTasks) { Target = guest.Target.Id, Since = batch.CreatedAt };
+            var query = new OperationQuery(kind, 0, MostOtherTasks) { Target = guest.Target.Id, Since = batch.BeginsAt };
             if ((await history.List(query)).Operations.Any(task => task.Batch != batch.Id && RunChanges.HasChangedGuest(task)))
             {
                 return true;
@@ -201,6 +253,11 @@ internal sealed class RunChecker(IGrainFactory grains, IOperationHistory history
     {
         var kind = batch.Work is WorkKind.Restart ? OperationKind.Reboot : OperationKind.Patch;
         var tasks = (await history.List(new(kind, 0, BatchState.MaxTargets) { Batch = batch.Id })).Operations;
+        if (batch.Alone is not null && await history.Find(batch.Alone.Id.Value) is { } alone)
+        {
+            tasks = [alone];
+        }
+
         return tasks.Where(RunChanges.HasChangedGuest).DistinctBy(task => task.Target).ToDictionary(task => task.Target, task => task.Name);
     }
 

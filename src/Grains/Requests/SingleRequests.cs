@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Batches;
+using NannyOrleans.Grains.Dependencies;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
@@ -18,14 +19,16 @@ public static class SingleRequests
 
     /// <summary>
     /// Queues an update or restart. On a member of a group with rules it waits in the same line as batches, schedules and campaigns,
-    /// and is prepared again at its turn. Hosts take their turns in campaigns.
+    /// and is prepared again at its turn. An update that may isolate its guest also waits there, for the checks of the guest's dependents.
+    /// Hosts take their turns in campaigns.
     /// </summary>
     /// <param name="grains">The control plane.</param>
     /// <param name="entry">The work as it would be now.</param>
     /// <param name="order">What was asked for.</param>
     /// <param name="target">The machine, as <see cref="OperationStart.Inside"/> gives it.</param>
+    /// <param name="dependencies">Finds the dependents of an updated guest; null for a restart.</param>
     public static async Task<Outcome<OperationRecord>> QueueInTurn(
-        this IGrainFactory grains, OutboxEntry entry, PatchOrder order, Target target)
+        this IGrainFactory grains, OutboxEntry entry, PatchOrder order, Target target, DependencyCache? dependencies = null)
     {
         if (!entry.Operation.Work.TakesTurns() || target.IsHost)
         {
@@ -40,7 +43,7 @@ public static class SingleRequests
         }
 
         var groups = await grains.GroupsOf(rules, target);
-        if (!rules.TakesTurns(groups))
+        if (!rules.TakesTurns(groups) && !await grains.MayCutOffDependents(entry.Operation, dependencies))
         {
             return await grains.Queue(entry);
         }
@@ -70,5 +73,15 @@ public static class SingleRequests
         }
 
         return await grains.NodeOf(operation).Cancel(operation.Id);
+    }
+
+    private static async Task<bool> MayCutOffDependents(this IGrainFactory grains, OperationRecord update, DependencyCache? dependencies)
+    {
+        if (dependencies is null || update.Work is not WorkKind.Install || update.Protection?.Isolate is not true)
+        {
+            return false;
+        }
+
+        return DependentChecks.ListAffected(await dependencies.Get(grains, update.Cluster), update.Target, update.Protection).Any();
     }
 }

@@ -10,6 +10,7 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Batches;
+using NannyOrleans.Grains.Dependencies;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -103,7 +104,8 @@ internal static class Orders
         var order = new PatchOrder(PatchMode.Apply, [], "admin");
         var machine = await fleet.Machine(name);
         var entry = await fleet.Grains.PreparePatch(settings, fleet.NewId(), machine, order, fleet.Now);
-        return (await fleet.Grains.QueueInTurn(entry.Value!, order, machine)).Value!.Id;
+        var dependencies = fleet.Services.GetRequiredService<DependencyCache>();
+        return (await fleet.Grains.QueueInTurn(entry.Value!, order, machine, dependencies)).Value!.Id;
     }
 
     /// <summary>Waits for the end of an operation.</summary>
