@@ -1,4 +1,5 @@
 using NannyOrleans.Health.Comparisons;
+using NannyOrleans.Protocol.Protections;
 using static NannyOrleans.Health.Tests.Facts;
 using static NannyOrleans.Health.Tests.Watching;
 
@@ -37,10 +38,24 @@ public sealed class StalledStartTests
         Assert.Equal((why, verdict), (why, Verdict(Watch(before, now => after + Load(now, 30)).Outcome)));
 
     [Theory]
-    [InlineData(null, 602)]
-    [InlineData(5, 152)] // between the steps of a repair
-    public void It_has_until_the_deadline(int? tries, int seconds) => Assert.Equal(
-        (seconds, "evidence"), Summary(Watch(new HealthWatch(Look(Old).Results, new(), tries), now => Unit() + Load(now, 30))));
+    [InlineData(null, false, 602)]
+    [InlineData(5, false, 152)] // between the steps of a repair
+    [InlineData(null, true, 122)]
+    [InlineData(5, true, 32)]
+    public void It_has_until_the_deadline(int? tries, bool isIsolated, int seconds)
+    {
+        var watch = new HealthWatch(Look(Old).Results, new(), tries) { IsIsolated = isIsolated };
+        Assert.Equal((seconds, "evidence"), Summary(Watch(watch, now => Unit() + Load(now, 30))));
+    }
+
+    [Fact]
+    public void A_migration_keeps_its_whole_time_in_isolation()
+    {
+        var watch = new HealthWatch(Look(Old).Results, new()) { IsIsolated = true };
+        var (seconds, verdict) = Summary(Watch(watch, now => Unit() + Load(now, now * 100)));
+        Assert.Equal("doubt", verdict);
+        Assert.True(seconds > new Protection().StartTime().TotalSeconds);
+    }
 
     [Theory]
     [InlineData(1)]

@@ -22,6 +22,9 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
     /// <summary>The node when the agent's own machine is checked and is one; otherwise null.</summary>
     public PveNode? OwnNode { get; init; }
 
+    /// <summary>True while the guest's clients are kept out.</summary>
+    public bool IsIsolated { get; set; }
+
     public Host Host => host;
 
     public PveGuest? Guest => guest;
@@ -73,6 +76,7 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
         HealthWatch CreateWatch() => new(results, order.Policy)
         {
             IsBooting = isBooting,
+            IsIsolated = IsIsolated,
             IsSeenFromOutside = order.FromOutside,
             Only = only,
             Removed = removed ?? [],

@@ -12,7 +12,8 @@ namespace NannyOrleans.Agent.Isolations;
 /// Keeps a guest's clients out from before its snapshot until its update is judged, and knows whether that has held. The filter lives only
 /// as long as this object, so a restarted agent finds the isolation broken.
 /// </summary>
-internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker checker, JobSteps journal) : IAsyncDisposable
+internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker checker, JobSteps journal, JobProgress progress)
+    : IAsyncDisposable
 {
     /// <summary>The longest isolation.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(30);
@@ -31,6 +32,7 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
     private IReadOnlyList<string> interfaces = [];
     private LoginWatch? logins;
     private ITimer? impatience;
+    private ITimer? expiry;
     private FirstProcess? firstProcess;
     private string[] blockedBefore = [];
     private string whyLifted = "the agent was restarted";
@@ -61,6 +63,11 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
     {
         var plan = await Plan(before);
         var wasCutOff = journal.Has(Begun);
+        if (wasCutOff)
+        {
+            Lift(whyLifted);
+        }
+
         await journal.Once(Begun, string.Empty);
         var obstacle = await journal.Once(
             "isolation-baseline",
@@ -89,6 +96,7 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
     public async Task BeginInstallation()
     {
         impatience?.Dispose();
+        checker.IsIsolated = await FindEarlyEnd() is null;
         blockedBefore = await ListBlocked();
     }
 
@@ -170,6 +178,7 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
     public async Task End(string why = "clients were let back in")
     {
         impatience?.Dispose();
+        expiry?.Dispose();
         logins?.Dispose();
         network?.Dispose();
         if (filter is { } installed)
@@ -185,8 +194,12 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
     private void Lift(string why)
     {
         whyLifted = why;
+        checker.IsIsolated = false;
         filter?.Lift();
+        Show("The guest is no longer isolated");
     }
+
+    private void Show(string state) => progress.Steps(new([state], 0));
 
     private async Task<IsolationPlan> Plan(IReadOnlyList<ProbeResult> before)
     {
@@ -204,8 +217,10 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
             interfaces = plan.Interfaces;
             network = ContainerNetwork.Open(guest.Vmid, firstProcess.Pid);
             filter = await NetworkFilter.Install(guest.Node.Host, FilterRules.ForContainer(interfaces, group), network, Limit);
+            Show("The guest is isolated, so its clients can't reach it");
             logins = new(group, checker.Clock);
             whyLifted = $"it ended early or reached its limit of {Limit.TotalMinutes} minutes";
+            expiry = checker.Clock.CreateTimer(_ => Lift(whyLifted), null, Limit, Timeout.InfiniteTimeSpan);
         }
         catch (StepException failure)
         {

@@ -18,12 +18,13 @@ internal sealed partial class JobRuntime
         {
             // A restarted agent goes through the steps that are done once more.
             var known = entry.Progress;
-            if (steps.Current < known?.Current || (steps.Percent is null && steps.Current == known?.Current))
+            var isSameStep = steps.Current == known?.Current && steps.Titles[steps.Current] == known.Titles[known.Current];
+            if (steps.Current < known?.Current || (isSameStep && steps.Percent is null))
             {
                 return;
             }
 
-            if (steps.Current != known?.Current)
+            if (!isSameStep)
             {
                 waitsFor.TryRemove(entry.Id, out _);
             }

@@ -129,7 +129,7 @@ internal sealed class ProtectedUpdate(
     public async Task Run(PatchHandler patches, CancellationToken stopping)
     {
         var mayIsolate = Policy.Isolate is true && !job.IsOfRelease && !HasNoProtection && job.RestartServices is not { Alone: true };
-        await using var isolation = mayIsolate && guest is not null ? new GuestIsolation(guest, job, checker, journal) : null;
+        await using var isolation = mayIsolate && guest is not null ? new GuestIsolation(guest, job, checker, journal, Progress) : null;
         Isolation = isolation;
         runs.StartAfterBoot = StartAfterBoot;
         if (job.Part?.Step is UpdateStep.Install)

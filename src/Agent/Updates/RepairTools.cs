@@ -109,7 +109,7 @@ internal sealed class RepairTools(
     {
         var policy = job.Protection!.Policy;
         int? tries = isLast ? null : Math.Min(policy.Tries ?? TriesBetweenSteps, TriesBetweenSteps);
-        var outcome = await checker.Watch(healthy, new(healthy, policy, tries) { Only = Only });
+        var outcome = await checker.Watch(healthy, new(healthy, policy, tries) { Only = Only, IsIsolated = checker.IsIsolated });
         var probed = new Evidence { Before = before, Failed = outcome.Failed.ToProbes() };
 
         // A service that fails its configuration test keeps running, so no health check sees that it wouldn't start again.

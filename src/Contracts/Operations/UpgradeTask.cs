@@ -68,6 +68,11 @@ internal sealed record UpgradeTask(WorkKind Work, ReleaseFindings? Release, Rehe
             return null;
         }
 
+        if (steps.Titles.Count is 1)
+        {
+            return PrintableText.Line(title, 100);
+        }
+
         var percent = steps.Percent is { } done ? $", {done:0} %" : null;
         return $"Step {steps.Current + 1} of {steps.Titles.Count}: {PrintableText.Line(title, 100)}{percent}";
     }

@@ -76,7 +76,7 @@ internal sealed class TaskWait(IAnsiConsole screen)
         }
 
         var percent = first.View.Steps!.Percent is { } done ? $", {done} %" : null;
-        return $"; {first.Name} is at {first.Step}{percent}";
+        return $"; {first.Name}: {first.Step}{percent}";
     }
 
     // Who is waited for says why it takes so long.

@@ -22,6 +22,9 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
     // How long a service must have run after systemd had to restart it.
     private static readonly TimeSpan SteadyAfter = TimeSpan.FromSeconds(30);
 
+    // An isolated guest can't be waiting for a database elsewhere, all its services are unreachable meanwhile, and a rollback loses nothing.
+    private const int ShareOfStartTimeInIsolation = 5;
+
     private readonly HashSet<CheckId> ignored = [.. (policy.Ignore ?? []).Select(CheckText.ReadId)];
     private readonly HashSet<CheckId> badAnswers = [];
     private readonly HashSet<CheckId> flappingAnswers = [];
@@ -39,6 +42,9 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
 
     /// <summary>True for a VM that is only checked over the network, so that any failure may be its boot.</summary>
     public bool IsSeenFromOutside { get; init; }
+
+    /// <summary>True for a guest that is cut off from the network, where a program that idles with its port closed fails sooner.</summary>
+    public bool IsIsolated { get; init; }
 
     /// <summary>False to conclude as soon as all checks pass, for a restart of programs that have not changed.</summary>
     public bool WaitsUntilSteady { get; init; } = true;
@@ -139,7 +145,8 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
 
     private HealthOutcome? ConcludeIfStalled(List<Finding> findings, MachineObservation observed, TimeSpan elapsed)
     {
-        var deadline = SettleTime + (policy with { Tries = tries ?? policy.Tries }).StartTime();
+        var startTime = (policy with { Tries = tries ?? policy.Tries }).StartTime();
+        var deadline = SettleTime + (IsIsolated ? startTime / ShareOfStartTimeInIsolation : startTime);
         var starting = findings.FindAll(finding => finding.Weight is Weight.Starting);
         if (starting is [] || elapsed < deadline || !idleness.IsIdle || !starting.TrueForAll(new StalledStart(before, observed).HasFailed))
         {

@@ -1,7 +1,7 @@
 namespace NannyOrleans.Protocol.Jobs;
 
 /// <summary>How far a long job is.</summary>
-/// <param name="Titles">All its steps, in order.</param>
+/// <param name="Titles">All its steps, in order. A single title is the state of a job that has no fixed steps.</param>
 /// <param name="Current">The place in <paramref name="Titles"/> of the step that runs, from 0.</param>
 /// <param name="Percent">How far that step is, 0 to 100; null when it does not say.</param>
 /// <param name="Detail">What that step does now; null when it does not say.</param>
