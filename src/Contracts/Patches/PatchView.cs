@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Contracts.Operations;
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
@@ -264,7 +265,7 @@ public sealed record PatchView : PatchOptions
             PackagesToUpgrade = dryRun && found is not null ? [.. found.Packages.Select(package => package.ToString())] : null,
             TotalCount = dryRun ? found?.Packages.Count : null,
             PackagesUpgraded = dryRun ? null : found?.Packages.Where(_ => !isUndone).Select(package => package.Name).ToArray(),
-            PackagesHeld = found is null ? null : [.. found.Held.Select(held => held.Name)],
+            PackagesHeld = found is null ? null : [.. found.Held.Select(held => held.Name).Union(ListHeldWithoutVersion(operation))],
             PackagesNotAskedFor = found is null ? null : WantedUpdates.NotAskedFor(operation),
             Packages = isUndone ? changed : found?.Packages,
             Evidence = operation.Evidence,
@@ -309,6 +310,10 @@ public sealed record PatchView : PatchOptions
 
     /// <summary>Lists those of <see cref="PackagesHeld"/> that are held or skipped.</summary>
     public IReadOnlyList<string> HeldOrSkipped() => [.. (PackagesHeld ?? []).Except(PackagesNotAskedFor ?? [])];
+
+    // A script only reports the holds of applications whose newest version it knows.
+    private static IEnumerable<string> ListHeldWithoutVersion(OperationRecord operation) =>
+        operation.Findings!.NotCompared().Where(name => HoldChecks.Covers(operation.Exclusions, name));
 
     private static string? Unprotected(OperationRecord operation) => operation switch
     {

@@ -20,6 +20,8 @@ internal static class ProtectionCommands
         new("keep_days", row => row.Spec.KeepDays),
         new("scope", row => row.Scope) { Rank = 2 },
         new("never_restart", row => row.Spec.NeverRestart) { Rank = 3 },
+        new("revert", row => row.Spec.Revert) { Rank = 1 },
+        new("isolate", row => row.Spec.Isolate) { Rank = 1 },
     ];
 
     public static Command Build()

@@ -6,6 +6,7 @@ using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Machines;
 using NannyOrleans.Ctl.Protections;
 using NannyOrleans.Ctl.Typos;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
 using Spectre.Console;
@@ -131,6 +132,11 @@ internal static class PatchCommands
                     }
                 }
 
+                foreach (var name in due.Where(MayIsolate).Select(check => check.Name).Distinct())
+                {
+                    progress.Screen.WriteLine(Safe.Line($"{name}: {Isolations.Downtime}"));
+                }
+
                 if (!Consent.IsGiven(parsed, Question(due)))
                 {
                     return ExitCodes.Failed;
@@ -145,7 +151,9 @@ internal static class PatchCommands
                 var names = byMachine.ToDictionary(own => own.Key, own => own.First().Name);
                 var batch = await TaskBatch.Start(server, updates.Install(parsed, plans), names, cancellation);
                 var what = $"Installing updates on {Wording.Count(names.Count, "machine")}";
-                ended = await (parsed.GetValue(wait) ? batch.ToItsEnd(progress, what, cancellation) : batch.UntilBegun(cancellation));
+                ended = await (parsed.GetValue(wait)
+                    ? batch.ToItsEnd(progress, what, cancellation, withSteps: due.Any(MayIsolate))
+                    : batch.UntilBegun(cancellation));
             }
 
             var all = checks.Except(due).Concat(ended).OrderBy(task => task.Name, StringComparer.OrdinalIgnoreCase).ToArray();
@@ -219,6 +227,8 @@ internal static class PatchCommands
         return [.. await NamedUpdates.RefuseMissing(server, checks, cancellation), .. silent];
     }
 
+    private static bool MayIsolate(TaskSeen check) => check.Patch.Warnings?.Contains(Isolations.Downtime) is true;
+
     private static bool IsDone(TaskSeen task) => task is { IsGood: true, LeavesOpen: false } && !ReleaseLines.IsPartlyTried(task);
 
     private static Column<TaskView>[] WithSource(Column<TaskView>[] columns, IEnumerable<TaskSeen> tasks) =>
@@ -261,8 +271,8 @@ internal static class PatchCommands
     {
         _ when ReleaseLines.IsPartlyTried(check) => TaskView.PartlyTried,
         { LeavesOpen: true } => "security updates left open",
-        { Source: not null, Patch: { NotChecked: [_, ..] } or { Gaps: [_, ..] } } => "not all checked",
-        { Source: not null } => "nothing to install",
+        { Source: not null } when check.Patch.Gaps is [_, ..] || check.NotChecked.Length > 0 => "not all checked",
+        { Source: not null } when check.Patch.HeldOrSkipped().Count is 0 => "nothing to install",
         { Patch.Gaps: [_, ..] } => "not checked: fixes can't arrive",
         _ when check.Patch.HeldOrSkipped() is [_, ..] => "nothing to install but held updates",
         { RunsOldCode: true } or { Patch.PackagesNotAskedFor: [_, ..] } => "nothing to install",

@@ -46,6 +46,7 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         // Each of its three steps takes about as long as another test's whole update, and one includes a reboot.
         var id = Node.Start(guest.Vmid);
         var path = $"/api/patches/{await id}";
+        await Node.Server.Until(() => Node.Server.Get(path), IsShownAsIsolated, "its isolation", 5 * Waiting.Limit);
         await Node.Server.Until(() => Node.Server.Get(path), task => task["completed_at"] is not null, "its end", 5 * Waiting.Limit);
         var update = await Node.Ends(id, "reverted");
 
@@ -54,6 +55,8 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         Assert.Equal(1, Node.Tasks("vzrollback", guest.Vmid));
         Assert.Equal(["lab-notes"], await ListHeld(guest));
         await guest.AssertNothingIsLost();
+
+        static bool IsShownAsIsolated(JsonNode task) => $"{task["summary"]}".StartsWith("The guest is isolated", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -95,13 +98,16 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
             "applications", "add", "notes", $"{guest.Vmid}", "--version-command", "cat /opt/version",
             "--update-command", "sh -e /opt/update");
 
-        var request = new JsonObject { ["agent_id"] = $"{guest.Vmid}", ["mode"] = "apply", ["source"] = "application" };
-        var update = await Node.Ends(Node.Server.StartPatch(request), "rolled-back");
+        string[] install = ["install", $"{guest.Vmid}", "--source", "application", "--yes"];
+        var output = await Node.Ctl(install);
 
-        Assert.Contains("notes.service failed", ReadMessage(update));
-        Assert.Contains("none of their data was lost", ReadMessage(update));
+        Assert.Matches("(?s)briefly unreachable.*The guest is isolated.*notes.service failed.*none of their data was lost", output);
         Assert.Equal("1\n", await guest.Run("cat /opt/version"));
         await guest.AssertNothingIsLost();
+
+        output = await Node.Ctl(install);
+        Assert.Contains("held: application:notes", output);
+        Assert.DoesNotContain("Not checked", output);
     }
 
     [Fact]
