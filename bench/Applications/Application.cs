@@ -26,6 +26,12 @@ internal sealed record Application(string Name, Source Source, int Port, string 
     public static readonly Application Syncthing = new("syncthing", Source.CondaForge, 8384, "/rest/noauth/health");
     public static readonly Application Valkey = new("valkey-server", Source.CondaForge, 6379, "") { Protocol = "redis" };
 
+    public static readonly Application MySql = new("mysqld", Source.CondaForge, 3306, "") { SourcePackage = "mysql-server" };
+    public static readonly Application Nats = new("nats-server", Source.Debian, 4222, "") { Protocol = "nats" };
+    public static readonly Application SeaweedFs = new("weed", Source.CondaForge, 8888, "/") { SourcePackage = "seaweedfs" };
+    public static readonly Application TiddlyWiki = new("tiddlywiki", Source.Npm, 8080, "/status");
+    public static readonly Application VictoriaMetrics = new("victoria-metrics", Source.Debian, 8428, "/health") { Protocol = "victoria" };
+
     public static readonly Application Meilisearch = new("meilisearch", Source.CondaForge, 7700, "/health")
     {
         SchemaCommand = "cat /var/lib/meilisearch/data.ms/VERSION",

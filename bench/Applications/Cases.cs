@@ -103,6 +103,16 @@ internal static class Cases
         new("minio-good", Minio, "2023.08.23.10.07.06", "2025.01.20.14.49.07") { IsGood = true },
         new("rclone-good", Rclone, "1.61.1", "1.73.3", Channel.Command) { IsGood = true },
         new("valkey-good", Valkey, "9.0.3", "9.1.0", Channel.Image) { IsGood = true },
+
+        new("mysql-option", MySql, "8.0.33", "8.4.2"),
+        new("victoria-flag", VictoriaMetrics, "1.79.5", "1.112.0", Channel.Image),
+        new("nats-good", Nats, "2.9.10", "2.10.27") { IsGood = true },
+        new("seaweedfs-good", SeaweedFs, "4.09", "4.18") { IsGood = true },
+        new("tiddlywiki-good", TiddlyWiki, "5.2.7", "5.3.8", Channel.Command)
+        {
+            IsGood = true,
+            Neighbours = [new(Node, "20.20.2", Channel.Package)],
+        },
     ];
 
     /// <summary>Follows each good upgrade with a copy that is updated live, so that both meet the same load.</summary>

@@ -21,7 +21,7 @@ MINIFLUX_USER = {"X-Auth-Token": "owner"}
 SYNCTHING_USER = {"X-API-Key": "owner"}
 ZONE = b"\4home\3lan\0"
 
-postgres_sessions = weakref.WeakSet()
+greeted = weakref.WeakSet()
 
 
 def request(connection, method, path, body=None, headers=None):
@@ -217,8 +217,8 @@ def read_redis(connection):
 
 
 def call_postgres(connection, query):
-    login = [] if connection in postgres_sessions else [(b"", b"\0\3\0\0user\0postgres\0\0")]
-    postgres_sessions.add(connection)
+    login = [] if connection in greeted else [(b"", b"\0\3\0\0user\0postgres\0\0")]
+    greeted.add(connection)
     rows = []
     with connection.makefile("rwb") as stream:
         for kind, body in [*login, (b"Q", f"{query}\0".encode())]:
@@ -267,3 +267,88 @@ def write_mongod(connection, word):
 
 def read_mongod(connection):
     return call_mongod(connection, {"distinct": "words", "key": "_id"})
+
+
+def call_mysqld(connection, query):
+    with connection.makefile("rwb") as stream:
+
+        def read_packet():
+            body = protocols.read(stream, int.from_bytes(protocols.read(stream, 4)[:3], "little"))
+            require(body[0] != 255, f"answered {body[3:90]}")
+            return body
+
+        def exchange(sequence, body):
+            protocols.send(stream, struct.pack("<I", len(body) | sequence << 24) + body)
+            return read_packet()
+
+        if connection not in greeted:
+            read_packet()
+            login = struct.pack("<IIB23x", 0x88209, 1 << 24, 33) + b"owner\0\0words\0caching_sha2_password\0"
+            if exchange(1, login)[0] == 254:  # it switches to another plugin, which gets the empty password
+                exchange(3, b"")
+            greeted.add(connection)
+        packets = [exchange(0, b"\3" + query.encode())]
+        while packets[0][0] != 0 and sum(packet[0] == 254 for packet in packets) < 2:  # the ends of the columns and of the rows
+            packets.append(read_packet())
+    return b" ".join(packets).decode("latin-1")
+
+
+def write_mysqld(connection, word):
+    call_mysqld(connection, f"INSERT INTO words VALUES ('{word}')")
+
+
+def read_mysqld(connection):
+    return call_mysqld(connection, "SELECT word FROM words")
+
+
+def call_nats(connection, subject, body):
+    with connection.makefile("rwb") as stream:
+        if connection not in greeted:
+            protocols.send(stream, b'CONNECT {"verbose": false}\r\n')
+            greeted.add(connection)
+        inbox = f"reply.{time.time_ns()}"
+        protocols.send(stream, f"SUB {inbox} 1\r\nUNSUB 1 1\r\nPUB {subject} {inbox} {len(body)}\r\n{body}\r\nPONG\r\n".encode())
+        while not (line := stream.readline()).startswith(b"MSG"):
+            require(line and not line.startswith(b"-ERR"), f"answered {line[:60]}")
+        answer = stream.readline().decode()
+    require("error" not in json.loads(answer), f"answered {answer[:120]}")
+    return answer
+
+
+def create_stream(connection):
+    call_nats(connection, "$JS.API.STREAM.CREATE.words", json.dumps({"name": "words", "subjects": ["words.*"]}))
+
+
+def write_nats(connection, word):
+    create_stream(connection)
+    call_nats(connection, f"words.{word}", word)
+
+
+def read_nats(connection):
+    create_stream(connection)
+    return call_nats(connection, "$JS.API.STREAM.INFO.words", json.dumps({"subjects_filter": "words.*"}))
+
+
+def write_tiddlywiki(connection, word):
+    request(connection, "PUT", f"/recipes/default/tiddlers/{word}", {"text": word}, {"X-Requested-With": "TiddlyWiki"})
+
+
+def read_tiddlywiki(connection):
+    return request(connection, "GET", "/recipes/default/tiddlers.json")
+
+
+def write_victoria(connection, word):
+    request(connection, "POST", "/api/v1/import/prometheus", f'words{{word="{word}"}} 1\n', {"Content-Type": "text/plain"})
+
+
+def read_victoria(connection):
+    request(connection, "GET", "/internal/force_flush")
+    return request(connection, "GET", "/api/v1/label/word/values")
+
+
+def write_weed(connection, word):
+    request(connection, "PUT", f"/words/{word}", word)
+
+
+def read_weed(connection):
+    return request(connection, "GET", "/words/?limit=100000", headers={"Accept": "application/json"})
