@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Alerts;
+using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
@@ -117,6 +118,33 @@ public sealed class DependencyTests
             Assert.Equal(work.Name is "app", order.Look!.Repair is not null);
             Assert.True(order.Providers!.Single(provider => provider.Name is "db").WasChanged);
         });
+    }
+
+    [Fact]
+    public async Task Dependents_are_checked_even_if_the_update_is_cancelled_and_its_batch_is_done_without_them()
+    {
+        await using var fleet = await Start();
+        var isolating = new Protection { Method = ProtectionMethod.Snapshot, Isolate = true };
+        await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect(ProtectionScopes.Default, isolating);
+        var updating = new TaskCompletionSource<bool>();
+        fleet.AtWork = work => work.Job is PatchGuest ? updating.Task : Task.FromResult(true);
+        var checking = new TaskCompletionSource<JobReport>();
+        Job? check = null;
+        fleet.OtherSources = (_, job) => IsAfterRun(job) ? Hang(job) : null;
+        var batch = fleet.Grains.GetGrain<IBatchGrain>((await fleet.Install("app")).Value);
+        await fleet.Until(batch.Get, progress => BatchMachine.HasStarted(progress!.Batch), "the update");
+
+        await batch.Cancel();
+        updating.SetResult(true);
+
+        var progress = await fleet.Until(batch.Get, _ => check is not null, "the check of the proxy");
+        Assert.True(progress!.Batch.HasChecksLeft && progress.IsDone);
+
+        Task<JobReport> Hang(Job job)
+        {
+            check = job;
+            return checking.Task;
+        }
     }
 
     [Fact]

@@ -22,6 +22,9 @@ public static class BatchMachine
     /// <summary>Whether targets are still to be started.</summary>
     public static bool HasWaiting(BatchState batch) => batch.Targets.Any(target => target.Step is BatchStep.Waiting);
 
+    /// <summary>True once any target has been given to its agent.</summary>
+    public static bool HasStarted(BatchState batch) => batch.Targets.Any(target => target.Step is BatchStep.Started);
+
     /// <summary>
     /// The next targets to start, at most <paramref name="count"/>, from a place on and round to it again: a host whose outbox is full must not
     /// hold up the others.
@@ -49,7 +52,7 @@ public static class BatchMachine
     public static BatchState Cancel(BatchState batch) => batch.Cancelled ? batch : batch with
     {
         Cancelled = true,
-        Checks = null,
+        Checks = batch.ChecksDependents && HasStarted(batch) ? batch.Checks : null, // a cancelled update has still cut them off
         Targets = [.. batch.Targets.Select(target => target.Step is BatchStep.Waiting ? After(target, new("cancelled", "The batch was cancelled before this was started.")) : target)],
     };
 

@@ -51,7 +51,11 @@ public sealed record BatchState
     [JsonIgnore]
     public bool HasChecksLeft => Checks is { Stage: not RunCheckStage.Done };
 
-    /// <summary>When its work may begin.</summary>
+    /// <summary>True when its checks are the <see cref="DependentChecks"/>.</summary>
+    [JsonIgnore]
+    public bool ChecksDependents => Checks?.Dependents is not null;
+
+    /// <summary>The earliest time at which a target may start.</summary>
     [JsonIgnore]
     public DateTimeOffset BeginsAt => Order?.StartAt > CreatedAt ? Order.StartAt.Value : CreatedAt;
 

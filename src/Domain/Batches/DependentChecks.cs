@@ -15,8 +15,7 @@ public static class DependentChecks
     public static bool MayBeNeeded(BatchState batch)
     {
         var isUnscheduledUpdate = batch.Work is WorkKind.Install && batch.Order!.Origin is not OperationOrigin.Schedule;
-        var hasStarted = batch.Targets.Any(target => target.Step is BatchStep.Started);
-        return isUnscheduledUpdate && batch.Checks is null && !hasStarted && BatchMachine.HasWaiting(batch);
+        return isUnscheduledUpdate && batch.Checks is null && !BatchMachine.HasStarted(batch) && BatchMachine.HasWaiting(batch);
     }
 
     /// <summary>Lists the running guests that an isolation would cut off from a guest; none if that guest is updated live.</summary>

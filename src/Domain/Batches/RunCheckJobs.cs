@@ -58,9 +58,9 @@ public static class RunCheckJobs
     /// <summary>Returns when the work stops waiting for the checks before it, which must not use up a short window.</summary>
     public static DateTimeOffset FindDeadlineBefore(BatchState batch)
     {
-        var began = batch.BeginsAt;
+        var began = batch.ChecksDependents ? batch.Checks!.Since : batch.CreatedAt;
         var waiting = batch.Targets.Where(target => target.Step is BatchStep.Waiting);
-        var halfOfTimeLeft = (waiting.Min(target => target.StartBy) - began) / 2;
+        var halfOfTimeLeft = (waiting.Min(target => target.StartBy ?? batch.Order!.StartBy) - began) / 2;
         return began + (halfOfTimeLeft < BeforeTimeout ? halfOfTimeLeft.Value : BeforeTimeout);
     }
 
@@ -77,7 +77,7 @@ public static class RunCheckJobs
         var operation = entry.Operation with
         {
             Batch = RunChanges.DeriveChecksBefore(batch.Id!.Value),
-            Reason = "Health check before a run",
+            Reason = batch.ChecksDependents ? "Health check before the update of a guest that it uses" : "Health check before a run",
         };
         return entry with { Job = entry.Job with { StartBy = FindDeadlineBefore(batch) }, Operation = operation };
     }
@@ -95,7 +95,7 @@ public static class RunCheckJobs
     {
         // A list that is cut short would have services restarted that must not be.
         var mayRepair = batch.Checks!.Repairable.Contains(guest.Guest.Id) && neverRestarted.Count <= ServiceRestart.MaxNever
-            && (batch.Checks.Dependents is not null || now < batch.Order!.StartBy);
+            && (batch.ChecksDependents || now < batch.Order!.StartBy);
         var look = new LaterLook([], IsWorse: false) { IsAfterRun = true, Repair = mayRepair ? new(neverRestarted) : null };
         var prepared = Prepare(batch, IdAfter(batch, guest), guest.Target, order with { Look = look }, now);
         if (prepared.Value is not { } entry)
@@ -109,7 +109,7 @@ public static class RunCheckJobs
             Work = WorkKind.Probe,
             Follows = IdBefore(batch, guest),
             Batch = RunChanges.DeriveChecksAfter(batch.Id!.Value),
-            Reason = "Health check after a run",
+            Reason = batch.ChecksDependents ? "Health check after the update of a guest that it uses" : "Health check after a run",
             ChangedByRun = named is [] ? null : named,
         };
         return entry with { Job = entry.Job with { StartBy = now + AfterTimeout }, Operation = operation };

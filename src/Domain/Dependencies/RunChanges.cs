@@ -24,7 +24,7 @@ public static class RunChanges
         return batches.Any(candidate => candidate == batch || DeriveChecksAfter(candidate) == batch);
     }
 
-    /// <summary>True when a task has installed, restarted or rolled back anything, or may have.</summary>
+    /// <summary>True when a task has installed, restarted, isolated or rolled back anything, or may have.</summary>
     public static bool HasChangedGuest(OperationRecord task)
     {
         if (!task.Work.ChangesMachine() || task.StartedAt is null)
@@ -39,6 +39,7 @@ public static class RunChanges
         }
 
         var hasDoneNothing = task.Findings is { Packages: [], Removed: [], Failed: [], ServicesRestarted: null or [], Error: null };
-        return !hasDoneNothing || task.Evidence is { RolledBack: true };
+        var wasIsolated = task.Evidence?.Isolation is { Obstacle: null };
+        return !hasDoneNothing || wasIsolated || task.Evidence is { RolledBack: true };
     }
 }

@@ -67,7 +67,7 @@ internal sealed class DependencyTurns(BatchGuests guests, ProviderReader provide
     {
         if (IsCheckingBefore(batch))
         {
-            var reason = batch.Checks!.Dependents is null ? "the health checks before the run" : "the health checks of dependent guests";
+            var reason = batch.ChecksDependents ? "the health checks of dependent guests" : "the health checks before the run";
             foreach (var target in batch.Targets)
             {
                 waits[target.Operation] = reason;

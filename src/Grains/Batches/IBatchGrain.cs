@@ -65,8 +65,8 @@ public sealed record BatchProgress(BatchState Batch, IReadOnlyList<OperationStat
     /// <summary>The reasons of the targets that wait for a group, by operation; null when not known.</summary>
     public IReadOnlyDictionary<JobId, string>? Waits { get; init; }
 
-    /// <summary>Whether nothing more will come.</summary>
+    /// <summary>True when all targets have ended, and so have the checks of a scheduled run. Those of dependents may go on.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
-    public bool IsDone => !Batch.HasChecksLeft && Batch.Targets.Zip(Statuses).All(one =>
+    public bool IsDone => (!Batch.HasChecksLeft || Batch.ChecksDependents) && Batch.Targets.Zip(Statuses).All(one =>
         one.First.Step is BatchStep.Refused || (one.First.Step is BatchStep.Started && one.Second?.IsFinal() is not false));
 }

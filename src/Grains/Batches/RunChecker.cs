@@ -53,13 +53,18 @@ internal sealed class RunChecker(
         var scopes = (await grains.GetGrain<IGroupsGrain>(0).All()).Protections;
         var asked = batch.Order!.Protection ?? new();
         var isolated = batch.Targets.Where(target => target.Step is BatchStep.Waiting)
-            .Select(target => (target.AgentId, Policy: asked.Over(ProtectionScopes.Of(scopes, target.AgentId, target.Groups ?? []))))
-            .Where(target => target.Policy.Isolate is true).ToArray();
+            .Select(target => (Target: target, Policy: asked.Over(ProtectionScopes.Of(scopes, target.AgentId, target.Groups ?? []))))
+            .Where(candidate => candidate.Policy.Isolate is true);
+        ConnectedGuests? known = null;
         var dependents = new HashSet<ConnectedGuest>(ReferenceEqualityComparer.Instance);
-        if (isolated.Length > 0)
+        foreach (var (target, policy) in isolated)
         {
-            var known = await guests.Get(batch, MaxAge);
-            dependents.UnionWith(isolated.SelectMany(target => DependentChecks.ListAffected(known, target.AgentId, target.Policy)));
+            known ??= await guests.Get(batch, MaxAge);
+            var affected = DependentChecks.ListAffected(known, target.AgentId, policy).ToArray();
+            if (affected.Length > 0 && await MayIsolate(target.Plan ?? batch.Order.Plan?.Operation))
+            {
+                dependents.UnionWith(affected);
+            }
         }
 
         var repairable = new List<string>();
@@ -109,6 +114,13 @@ internal sealed class RunChecker(
         return batch with { Checks = checks.MoveTo(stage, now) };
     }
 
+    // Without a plan, nobody knows yet whether an application is among the updates.
+    private async Task<bool> MayIsolate(JobId? plan) =>
+        plan is null || await history.Find(plan.Value.Value) is not { } check || Isolations.AreExpectedAfter(check);
+
+    private static IEnumerable<ConnectedGuest> ListChosen(BatchState batch, ConnectedGuests known) =>
+        batch.Checks!.Dependents?.Select(known.Find).OfType<ConnectedGuest>() ?? known.All;
+
     private async Task<RunCheckStage> CheckBefore(BatchState batch, DateTimeOffset now)
     {
         if (!BatchMachine.HasWaiting(batch))
@@ -117,12 +129,10 @@ internal sealed class RunChecker(
         }
 
         var statuses = await history.StatusesOf(RunChanges.DeriveChecksBefore(batch.Id!.Value));
-        var known = await guests.Get(batch, MaxAge);
-        var dependents = batch.Checks!.Dependents;
-        var checkable = (dependents?.Select(known.Find).OfType<ConnectedGuest>() ?? known.All).Where(RunCheckJobs.CanCheck).ToArray();
+        var checkable = ListChosen(batch, await guests.Get(batch, MaxAge)).Where(RunCheckJobs.CanCheck).ToArray();
         var all = checkable.Select(guest => Check.Of(guest, RunCheckJobs.IdBefore(batch, guest), statuses));
         var unfinished = all.Where(check => IsUnfinished(check, RunCheckJobs.BeforeTimeout / 2, now)).ToArray();
-        if (unfinished is [] && dependents is not null)
+        if (unfinished is [] && batch.ChecksDependents)
         {
             return RunCheckStage.Work;
         }
@@ -172,6 +182,13 @@ internal sealed class RunChecker(
             }
         }
 
+        // An isolation cuts connections even if nothing is installed. After a long wait, the first results would be too old to compare.
+        if (batch.ChecksDependents)
+        {
+            var hasUpdated = BatchMachine.HasStarted(batch) && statuses.Values.Any(status => status.IsFinal());
+            return hasUpdated ? RunCheckStage.After : RunCheckStage.Done;
+        }
+
         if ((await ReadChanged(batch)).Count > 0)
         {
             return RunCheckStage.After;
@@ -194,7 +211,8 @@ internal sealed class RunChecker(
         var before = await history.StatusesOf(RunChanges.DeriveChecksBefore(batch.Id!.Value));
         var after = await history.StatusesOf(RunChanges.DeriveChecksAfter(batch.Id.Value));
         var awaitsHosts = now - FindStart(batch.Checks!) < ReconnectTimeout;
-        var compared = known.All.Where(guest => Check.Of(guest, RunCheckJobs.IdBefore(batch, guest), before).HasSucceeded).ToArray();
+        var compared = ListChosen(batch, known)
+            .Where(guest => Check.Of(guest, RunCheckJobs.IdBefore(batch, guest), before).HasSucceeded).ToArray();
         var unfinished = compared.Select(guest => Check.Of(guest, RunCheckJobs.IdAfter(batch, guest), after))
             .Where(check => IsUnfinished(check, RunCheckJobs.AfterTimeout, now))
             .Where(check => check.Guest.Target.Node.IsReporting || awaitsHosts).ToArray();

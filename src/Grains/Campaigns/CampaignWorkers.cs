@@ -40,7 +40,10 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
         if (work.Kind is NodeWork.PatchGuests)
         {
-            return await grains.GetGrain<IBatchGrain>(work.Job.Value).Get() is { IsDone: true } batch ? await Of(batch) : null;
+            // A guest should not migrate while it is checked, but a slow check doesn't fail the updates.
+            var batch = await grains.GetGrain<IBatchGrain>(work.Job.Value).Get();
+            var hasEnded = batch is { IsDone: true } && (isLate || !batch.Batch.HasChecksLeft);
+            return hasEnded ? await Of(batch!) : null;
         }
 
         if (await Operation(work).Get() is not { } operation)

@@ -15,7 +15,7 @@ public sealed class IsolationLab : IAsyncLifetime
         Plan =
         [
             "host 1 pve1 10.97.0.11",
-            .. Enumerable.Range(First, TestSize.Of(usual: 1, whenLong: 17)).Select(id => $"guest {id} lxc pve1 off notes-{id} {Packages}"),
+            .. Enumerable.Range(First, TestSize.Of(usual: 1, whenLong: 19)).Select(id => $"guest {id} lxc pve1 off notes-{id} {Packages}"),
         ],
     };
 

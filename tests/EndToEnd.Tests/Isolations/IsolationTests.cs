@@ -33,6 +33,19 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         print $socket "pay\n"; print scalar <$socket>;
         """;
 
+    // A service that keeps one connection to the notes at $1, and gives up when that stops answering.
+    private const string StartReader = """
+        cat >/usr/local/bin/reader <<'END'
+        use IO::Select; use IO::Socket::INET;
+        $notes = IO::Socket::INET->new("$ARGV[0]:8080") or die;
+        do { sleep 1; print $notes "add reader\n" } while (IO::Select->new($notes)->can_read(5) && sysread $notes, $answer, 3);
+        die "connection lost\n";
+        END
+        printf '%s\n' '[Service]' "ExecStart=/usr/bin/perl /usr/local/bin/reader $1" '[Install]' WantedBy=multi-user.target \
+            >/etc/systemd/system/reader.service
+        systemctl --quiet enable --now reader
+        """;
+
     private ProtectionLab Node => lab.Node;
 
     [Fact]
@@ -141,6 +154,28 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
 
         Assert.Contains("isn't healthy without its network", $"{update["evidence"]!["isolation"]!["obstacle"]}");
         Assert.Equal("1 2 1", await guest.ReadVersions());
+        await guest.AssertNothingIsLost();
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_dependent_that_does_not_reconnect_is_restarted_after_a_manual_update()
+    {
+        await using var guest = await lab.StartContainer();
+        await using var dependent = await lab.StartContainer();
+        await dependent.Run(StartReader, guest.Address);
+        await guest.Offer("lab-notes", "2", "systemctl restart notes");
+        await Node.Server.Until(
+            () => Node.Ctl("dependencies", $"{dependent.Vmid}"), listed => listed.Contains("port 8080"), "the dependency");
+        const string ShowRun = "systemctl show --value -p ActiveState -p InvocationID reader";
+        var firstRun = await dependent.Run(ShowRun);
+
+        var output = await Node.Ctl("install", $"{guest.Vmid}", "--yes");
+
+        Assert.True(await guest.ReadVersions() is "1 2 1", output);
+        await Node.Server.Until(
+            () => dependent.Run(ShowRun), run => run != firstRun && run.Split('\n').Contains("active"), "the reader's restart");
+        await dependent.Run("systemctl disable --now reader");
         await guest.AssertNothingIsLost();
     }
 

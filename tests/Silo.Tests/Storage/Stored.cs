@@ -454,7 +454,11 @@ internal static partial class Stored
             TakesTurns = true,
             Alone = Running,
             DownloadBatch = Running.Id,
-            Checks = new(RunCheckStage.After, Noon) { Repairable = ["c0123456789abcdef-lxc-100"], Dependents = ["c0123456789abcdef-lxc-100"] },
+            Checks = new(RunCheckStage.After, Noon)
+            {
+                Repairable = ["c0123456789abcdef-lxc-100"],
+                Dependents = ["c0123456789abcdef-lxc-100"],
+            },
             Restart = "Kernel",
             Targets =
             [
