@@ -1,4 +1,5 @@
 using NannyOrleans.Health.Checks;
+using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Health.Isolations;
 using NannyOrleans.Health.Observations;
 using NannyOrleans.Protocol.Protections;
@@ -91,6 +92,22 @@ public sealed class IsolationTests
     [InlineData(ProtectionMethod.Backup, RollbackRule.WithData, false, false)]
     public void Only_a_guest_that_may_be_rolled_back_is_isolated(ProtectionMethod method, RollbackRule rule, bool hasData, bool expected) =>
         Assert.Equal(expected, IsolationObstacles.FindInProtection(new() { Method = method, Rollback = rule }, hasData) is null);
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_lossless_rollback_does_not_explain_why_nothing_was_reverted(bool isLossless)
+    {
+        var evidence = new Evidence
+        {
+            Failed = [CheckId.Unit("shop.service").FailWith("it has failed")],
+            Repair = RepairReport.Nothing with { Obstacle = "It may have migrated its data." },
+            RolledBack = true,
+            Isolation = new() { IsLossless = isLossless },
+        };
+
+        Assert.Equal(!isLossless, evidence.DescribeFailure()!.Value.Message.Contains("Not reverted", StringComparison.Ordinal));
+    }
 
     private static IsolationSafety Survey(string rows, params HealthResult[] checks) =>
         new(checks, FactSheet.Parse($"guest\n@plain-interface\teth0\n{rows}\nend\n"));

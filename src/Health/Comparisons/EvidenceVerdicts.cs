@@ -92,7 +92,14 @@ public static class EvidenceVerdicts
             return (mayHaveLostData ? JobCode.ProjectRolledBack : JobCode.Reverted, text);
         }
 
-        failed = string.Join(' ', (evidence.Repair?.DescribeAttempts() ?? []).Prepend(failed));
+        // After a lossless rollback, the reason against a revert would only push the good news out of a shortened alert.
+        var repair = evidence.Repair;
+        if (evidence.RolledBack && evidence.Isolation?.IsLossless is true && repair is not null)
+        {
+            repair = repair with { Obstacle = null };
+        }
+
+        failed = string.Join(' ', (repair?.DescribeAttempts() ?? []).Prepend(failed));
         if (!evidence.RolledBack)
         {
             var breach = evidence.Isolation?.Breach is { } reason ? $" Its isolation did not hold, because {reason}." : null;

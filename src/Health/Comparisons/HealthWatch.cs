@@ -22,8 +22,8 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
     // How long a service must have run after systemd had to restart it.
     private static readonly TimeSpan SteadyAfter = TimeSpan.FromSeconds(30);
 
-    // An isolated guest can't be waiting for a database elsewhere, all its services are unreachable meanwhile, and a rollback loses nothing.
-    private const int ShareOfStartTimeInIsolation = 5;
+    // An isolated guest can't be waiting for a migration on another machine, and all its other services are unreachable meanwhile.
+    private const int StartTimeDivisorInIsolation = 5;
 
     private readonly HashSet<CheckId> ignored = [.. (policy.Ignore ?? []).Select(CheckText.ReadId)];
     private readonly HashSet<CheckId> badAnswers = [];
@@ -146,7 +146,7 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
     private HealthOutcome? ConcludeIfStalled(List<Finding> findings, MachineObservation observed, TimeSpan elapsed)
     {
         var startTime = (policy with { Tries = tries ?? policy.Tries }).StartTime();
-        var deadline = SettleTime + (IsIsolated ? startTime / ShareOfStartTimeInIsolation : startTime);
+        var deadline = SettleTime + (IsIsolated ? startTime / StartTimeDivisorInIsolation : startTime);
         var starting = findings.FindAll(finding => finding.Weight is Weight.Starting);
         if (starting is [] || elapsed < deadline || !idleness.IsIdle || !starting.TrueForAll(new StalledStart(before, observed).HasFailed))
         {
