@@ -24,7 +24,7 @@ internal sealed partial class JobRuntime
                 return;
             }
 
-            if (!isSameStep)
+            if (steps.Current != known?.Current)
             {
                 waitsFor.TryRemove(entry.Id, out _);
             }
@@ -60,7 +60,8 @@ internal sealed partial class JobRuntime
     {
         var steps = entry.Progress;
         var waiting = waitsFor.GetValueOrDefault(entry.Id);
-        if (outcome is JobOutcome.Accepted && (steps is null || (steps.Current is 0 && waiting is not null)))
+        var isAtFirstOfSeveral = steps is { Current: 0, Titles.Count: > 1 };
+        if (outcome is JobOutcome.Accepted && (steps is null || (isAtFirstOfSeveral && waiting is not null)))
         {
             return new(entry.Id, JobOutcome.Accepted, waiting);
         }

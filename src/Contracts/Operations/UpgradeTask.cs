@@ -68,9 +68,9 @@ internal sealed record UpgradeTask(WorkKind Work, ReleaseFindings? Release, Rehe
             return null;
         }
 
-        if (steps.Titles.Count is 1)
+        if (steps.DescribeState() is { } state)
         {
-            return PrintableText.Line(title, 100);
+            return PrintableText.Line(state, 300);
         }
 
         var percent = steps.Percent is { } done ? $", {done:0} %" : null;

@@ -311,6 +311,9 @@ public sealed record PatchView : PatchOptions
     /// <summary>Lists those of <see cref="PackagesHeld"/> that are held or skipped.</summary>
     public IReadOnlyList<string> HeldOrSkipped() => [.. (PackagesHeld ?? []).Except(PackagesNotAskedFor ?? [])];
 
+    /// <summary>Lists those of <see cref="NotChecked"/> that could be installed, because they aren't held or skipped.</summary>
+    public IReadOnlyList<string> ListUnchecked() => [.. (NotChecked ?? []).Except(HeldOrSkipped())];
+
     // A script only reports the holds of applications whose newest version it knows.
     private static IEnumerable<string> ListHeldWithoutVersion(OperationRecord operation) =>
         operation.Findings!.NotCompared().Where(name => HoldChecks.Covers(operation.Exclusions, name));

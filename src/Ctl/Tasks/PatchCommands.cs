@@ -271,7 +271,7 @@ internal static class PatchCommands
     {
         _ when ReleaseLines.IsPartlyTried(check) => TaskView.PartlyTried,
         { LeavesOpen: true } => "security updates left open",
-        { Source: not null } when check.Patch.Gaps is [_, ..] || check.NotChecked.Length > 0 => "not all checked",
+        { Source: not null } when check.Patch.Gaps is [_, ..] || check.Patch.ListUnchecked().Count > 0 => "not all checked",
         { Source: not null } when check.Patch.HeldOrSkipped().Count is 0 => "nothing to install",
         { Patch.Gaps: [_, ..] } => "not checked: fixes can't arrive",
         _ when check.Patch.HeldOrSkipped() is [_, ..] => "nothing to install but held updates",

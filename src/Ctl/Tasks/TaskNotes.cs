@@ -41,7 +41,7 @@ internal static class TaskNotes
             yield return $"Fixes can't arrive: {gap.Message}";
         }
 
-        if (Sentences.All(task.NotChecked) is { } unknown)
+        if (Sentences.All(task.Patch.ListUnchecked()) is { } unknown)
         {
             yield return $"Not checked: {unknown}. To see why: nannyctl applications {task.Name}";
         }

@@ -88,9 +88,6 @@ internal sealed class TaskSeen(Answer<TaskView> answer)
     public bool HasWork => Patch is { Packages: [_, ..] } or { PackagesRemoved: [_, ..] } or { WithoutVersion: [_, ..] }
         || (Patch.RestartServices && RunsOldCode);
 
-    /// <summary>The images and applications whose updates are not known, without those that are held anyway.</summary>
-    public string[] NotChecked => [.. (Patch.NotChecked ?? []).Except(Patch.HeldOrSkipped())];
-
     /// <summary>Whether services still run old code.</summary>
     public bool RunsOldCode => Patch.ServicesToRestart is [_, ..];
 
@@ -108,19 +105,9 @@ internal sealed class TaskSeen(Answer<TaskView> answer)
     public bool IsOutOfReach => View.Failure?.Code is "requires-agent" or JobCode.NotCovered or "checks-only" or JobCode.Template;
 
     /// <summary>The step that runs, such as <c>step 2 of 6: Download</c>; null for a task that has ended or has no steps.</summary>
-    public string? Step
-    {
-        get
-        {
-            if (IsOver || View.Steps is not { } steps)
-            {
-                return null;
-            }
-
-            var title = steps.Titles.ElementAtOrDefault(steps.Current);
-            return steps.Titles.Count is 1 ? title : $"step {steps.Current + 1} of {steps.Titles.Count}: {title}";
-        }
-    }
+    public string? Step => !IsOver && View.Steps is { } steps
+        ? steps.DescribeState() ?? $"step {steps.Current + 1} of {steps.Titles.Count}: {steps.Titles.ElementAtOrDefault(steps.Current)}"
+        : null;
 
     /// <summary>
     /// Packages that were removed, or not touched though there are updates of them, each with what became of it; null when there are none.

@@ -48,10 +48,12 @@ internal sealed class TaskWait(IAnsiConsole screen)
 
             Screen.WriteLine(Safe.Line(doing));
             var told = new HashSet<string>();
+            var lastSteps = new Dictionary<string, string?>();
             return await Poll(look, tasks =>
             {
-                foreach (var task in tasks.Where(task => task.Step is { } step && told.Add($"{task.Id} {step}")))
+                foreach (var task in tasks.Where(task => task.Step is { } step && step != lastSteps.GetValueOrDefault(task.Subject)))
                 {
+                    lastSteps[task.Subject] = task.Step;
                     Screen.WriteLine(Safe.Line($"{task.Subject}: {task.Step}"));
                 }
 
