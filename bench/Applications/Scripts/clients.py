@@ -18,9 +18,16 @@ from protocols import TIMEOUT
 clients, readers, kept_connections = {}, {}, {}
 
 
+def connect(address):
+    """Gives up after a second. Otherwise a repeated SYN would get through when an isolation ends, and hide that part of the outage."""
+    connection = socket.create_connection(address, 1)
+    connection.settimeout(TIMEOUT)
+    return connection
+
+
 def fetch_page(address, protocol, page, word):
     host, _, path = page.partition("/")
-    with socket.create_connection(address, TIMEOUT) as connection:
+    with connect(address) as connection:
         if page:
             stores.request(connection, "GET", f"/{path}", headers={"Host": host or address[0]})
         else:
@@ -28,12 +35,12 @@ def fetch_page(address, protocol, page, word):
 
 
 def write_over_new_connection(address, write, word):
-    with socket.create_connection(address, TIMEOUT) as connection:
+    with connect(address) as connection:
         write(connection, f"new-{word}")
 
 
 def write_over_kept_connection(address, write, word):
-    connection = kept_connections.pop(address, None) or socket.create_connection(address, TIMEOUT)
+    connection = kept_connections.pop(address, None) or connect(address)
     try:
         write(connection, f"kept-alive-{word}")
     except Exception:
@@ -51,7 +58,7 @@ def write_through_queue(queue, address, write, word):
 
 
 def read_words(address, read, kind):
-    with socket.create_connection(address, TIMEOUT) as connection:
+    with connect(address) as connection:
         return " ".join(re.findall(rf"{kind}-(w\d+w)", read(connection)))
 
 
