@@ -41,10 +41,20 @@ public sealed class StalledStartTests
     [InlineData(null, false, 602)]
     [InlineData(5, false, 152)] // between the steps of a repair
     [InlineData(null, true, 122)]
-    [InlineData(5, true, 32)]
+    [InlineData(5, true, 122)]
     public void It_has_until_the_deadline(int? tries, bool isIsolated, int seconds)
     {
         var watch = new HealthWatch(Look(Old).Results, new(), tries) { IsIsolated = isIsolated };
+        Assert.Equal((seconds, "evidence"), Summary(Watch(watch, now => Unit() + Load(now, 30))));
+    }
+
+    [Theory]
+    [InlineData(2, 62)]
+    [InlineData(4, 122)]
+    [InlineData(60, 362)]
+    public void More_tries_lengthen_the_wait_in_isolation_and_fewer_do_not_shorten_it_twice(int tries, int seconds)
+    {
+        var watch = new HealthWatch(Look(Old).Results, new() { Tries = tries }) { IsIsolated = true };
         Assert.Equal((seconds, "evidence"), Summary(Watch(watch, now => Unit() + Load(now, 30))));
     }
 

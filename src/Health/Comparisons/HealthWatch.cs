@@ -22,8 +22,8 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
     // How long a service must have run after systemd had to restart it.
     private static readonly TimeSpan SteadyAfter = TimeSpan.FromSeconds(30);
 
-    // An isolated guest can't be waiting for a migration on another machine, and all its other services are unreachable meanwhile.
-    private const int StartTimeDivisorInIsolation = 5;
+    // How long an idle program has to open its port in an isolated guest, unless its protection has more tries than usual.
+    private static readonly TimeSpan IsolatedStartTime = TimeSpan.FromMinutes(2);
 
     private readonly HashSet<CheckId> ignored = [.. (policy.Ignore ?? []).Select(CheckText.ReadId)];
     private readonly HashSet<CheckId> badAnswers = [];
@@ -145,8 +145,7 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
 
     private HealthOutcome? ConcludeIfStalled(List<Finding> findings, MachineObservation observed, TimeSpan elapsed)
     {
-        var startTime = (policy with { Tries = tries ?? policy.Tries }).StartTime();
-        var deadline = SettleTime + (IsIsolated ? startTime / StartTimeDivisorInIsolation : startTime);
+        var deadline = SettleTime + FindIdleStartTime();
         var starting = findings.FindAll(finding => finding.Weight is Weight.Starting);
         if (starting is [] || elapsed < deadline || !idleness.IsIdle || !starting.TrueForAll(new StalledStart(before, observed).HasFailed))
         {
@@ -155,6 +154,19 @@ public sealed class HealthWatch(IReadOnlyList<HealthResult> before, Protection p
 
         return HealthOutcome.Conclude(
             findings.ConvertAll(finding => finding.Weight is Weight.Starting ? finding with { Weight = Weight.Evidence } : finding));
+    }
+
+    // An isolated guest can't be waiting for a migration on another machine, and all its other services are unreachable meanwhile.
+    private TimeSpan FindIdleStartTime()
+    {
+        var startTime = (policy with { Tries = tries ?? policy.Tries }).StartTime();
+        if (!IsIsolated)
+        {
+            return startTime;
+        }
+
+        var limit = IsolatedStartTime * Math.Max(1, policy.StartTime() / new Protection().StartTime());
+        return startTime < limit ? startTime : limit;
     }
 
     private HealthOutcome? ConcludeIfSteady(MachineObservation observed, TimeSpan elapsed)

@@ -226,22 +226,29 @@ internal static class UpdateTable
             Protection = """{"tries":1}""",
         },
 
-        // PostgreSQL writes to its data files when it stops, which forbids an automatic rollback.
+        // PostgreSQL writes to its data files when it stops, which forbids an automatic rollback unless the guest is isolated.
         new("PostgreSQL gets a broken configuration", Reported, """
             real postgresql 5432; update tuning 'echo x=y >/etc/postgresql/17/main/conf.d/x.conf; systemctl restart postgresql@17-main; :'
-            """),
-        new("PostgreSQL refuses all clients", Reported, """
+            """)
+        {
+            Protection = """{"isolate":false}""",
+        },
+        new("PostgreSQL refuses all clients", RolledBack, """
             real postgresql 5432; await pg_isready -q
             update access 'sed -i "1i host all all all reject" /etc/postgresql/17/main/pg_hba.conf; systemctl restart postgresql@17-main'
-            """),
+            """)
+        {
+            Works = "pg_isready -q -h 127.0.0.1 && ! grep -q reject$ /etc/postgresql/17/main/pg_hba.conf",
+        },
 
         // Its accounts are for "localhost", which 127.0.0.1 no longer matches.
-        new("MariaDB refuses all clients", Reported, """
+        new("MariaDB refuses all clients", RolledBack, """
             DEBIAN_FRONTEND=noninteractive apt-get -qy install /srv/mariadb/*.deb >/dev/null; real mariadb 3306
             update tuning 'printf "[mysqld]\nskip-name-resolve\n" >/etc/mysql/conf.d/x.cnf; systemctl restart mariadb'
             """)
         {
             Symptom = "refuses clients with code 1130",
+            Works = "answers 3306 && ! test -e /etc/mysql/conf.d/x.cnf",
         },
         new("ssh gets a broken configuration", RolledBack,
             "await answers 22; ship hardening /etc/ssh/sshd_config.d/x.conf x 'systemctl restart ssh; :'")

@@ -104,6 +104,7 @@ public sealed class UpdateTableTests(ITestOutputHelper output) : IAsyncLifetime
         {
             await Inside(vmid, "update extra :");
             var second = await Scheduled(vmid);
+            Assert.True(second["operation_id"] is not null, $"The second night started no update: {second}");
             var ended = await lab.Ends(Task.FromResult($"{second["operation_id"]}"), null);
             Assert.Equal(["extra"], ended["packages"]!.AsArray().Select(package => $"{package!["name"]}"));
             await Inside(vmid, update.Works);
