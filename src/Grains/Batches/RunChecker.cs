@@ -114,7 +114,7 @@ internal sealed class RunChecker(
         return batch with { Checks = checks.MoveTo(stage, now) };
     }
 
-    // Without a plan, nobody knows yet whether an application is among the updates.
+    // Without a plan, any update may include an application.
     private async Task<bool> MayIsolate(JobId? plan) =>
         plan is null || await history.Find(plan.Value.Value) is not { } check || Isolations.AreExpectedAfter(check);
 
