@@ -32,7 +32,7 @@ internal static class Scenes
             "home",
             new("pve1", new("caddy", "web"), new("pihole", "dns"), Nextcloud, new("vaultwarden", "web"), new("gitea"), new("mail"))
             {
-                MoreCapabilities = [Capability.Reverts],
+                MoreCapabilities = [Capability.Reverts, Capability.Isolation],
             },
             new("pve2", new("immich", "web"), new("jellyfin"), new("postgres", "db"), Paperless, new("grafana"), new("mosquitto"))
             {
