@@ -81,8 +81,9 @@ keep_to_fixes_of_leader() {
 # Proxmox's own packages reload these five as a matter of routine. Restarting any other of its services could reset the node.
 reload_proxmox_daemons() {
     [ -d /run/systemd/system ] && cut -f 1 "$work/plan" | grep -qE '^(lib|perl)' || return 0
+    notes=$work/services
     for daemon in pvedaemon pveproxy spiceproxy pvestatd pvescheduler; do
-        ! systemctl is-active --quiet "$daemon.service" || limited systemctl reload "$daemon.service" 3>&- \
+        ! systemctl is-active --quiet "$daemon.service" || limited systemctl reload "$daemon.service" \
             || warn "$daemon could not be reloaded."
     done
 }

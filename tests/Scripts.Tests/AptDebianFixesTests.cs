@@ -29,6 +29,31 @@ public sealed class AptDebianFixesTests
         Assert.Empty(found.Removed);
     }
 
+    [Theory]
+    [InlineData("lab-curl", "")]
+    [InlineData("liblab-tls", "reload pvedaemon.service\nreload pveproxy.service\n")]
+    public async Task A_library_fix_reloads_the_running_daemons_of_Proxmox_and_restarts_nothing(string package, string calls)
+    {
+        await using var machine = await DebianMachine.Start(isContainer: false, "bookworm");
+        await machine.Install(Each("1", "proxmox-ve", package));
+        await machine.PublishIn(Archive.Debian("bookworm"), Each("1", package));
+        await machine.PublishIn(Archive.Security("bookworm"), Each("2", package));
+        machine.Write("/usr/local/bin/systemctl", """
+            #!/bin/sh
+            case "$*" in
+                'is-active --quiet pvedaemon.service' | 'is-active --quiet pveproxy.service') ;;
+                is-active*) exit 3 ;;
+                *reload* | *start* | *stop*) echo "$*" >>/calls ;;
+            esac
+            """);
+        await machine.Succeed("chmod +x /usr/local/bin/systemctl && mkdir -p /run/systemd/system && touch /calls");
+        machine.Variables = ["NANNY_DEBIAN_FIXES=1"];
+
+        (await machine.Patch("--host", "--security-only")).Succeeded();
+
+        Assert.Equal(calls, machine.Read("/calls"));
+    }
+
     [Fact]
     public async Task A_follower_installs_only_what_it_had_seen_before_the_leaders_task()
     {
