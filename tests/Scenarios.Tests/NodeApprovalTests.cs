@@ -73,22 +73,45 @@ public sealed class NodeApprovalTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(true, "openssl", 3)]
-    [InlineData(true, "proxmox-kernel-7.0.14-1-pve-signed", 0)]
-    [InlineData(false, "curl", 0)]
-    public async Task An_approval_of_the_downtime_covers_newer_versions(bool acceptsNewer, string published, int gotIt)
+    [InlineData(true, "openssl", null)]
+    [InlineData(true, "proxmox-kernel-7.0.14-1-pve-signed", "would now bring the new kernel series 7.0")]
+    [InlineData(false, "curl", "failed (task")]
+    public async Task An_approval_of_the_downtime_covers_newer_versions(bool acceptsNewer, string published, string? reason)
     {
-        fleet.Publish("openssl");
-        var (schedule, window) = await Plan(RebootPolicy.IfNeeded, acceptsNewer);
-        var run = await fleet.Run(schedule, window, RunStatus.AwaitingApproval);
-        await fleet.Grains.RunsOf(schedule).Answer(run.Id, isApproved: true, "admin");
+        var (schedule, window) = await Approve("openssl", acceptsNewer);
         fleet.Publish(published);
+
+        await fleet.SetClockTo(window);
+        var run = await fleet.Run(schedule, window);
+
+        var version = fleet.Published.Last().Version;
+        Assert.Equal(reason is null ? 3 : 0, fleet.Done.Count(work => work.Installed.GetValueOrDefault(published) == version));
+        Assert.All(run.Targets, node => Assert.Contains(reason ?? "none", node.Reason?.Message ?? "none"));
+    }
+
+    // In the simulation, the package "kernel" needs a reboot that no plan foresees, like a library that QEMU has loaded.
+    [Theory]
+    [InlineData("pve-manager", "a newer version", 0)]
+    [InlineData("pve-manager", "the nightly fixes", 0)]
+    [InlineData("libssl3t64", "a newer version", 3)]
+    public async Task A_node_is_updated_in_any_case_but_only_rebooted_if_its_plan_said_so(string approved, string cause, int reboots)
+    {
+        var (schedule, window) = await Approve(approved, acceptsNewer: true);
+        Assert.Equal(reboots > 0, PlanReport.SummarizeReboots(await fleet.Run(schedule, window, RunStatus.Ready)) is not null);
+        if (cause is "a newer version")
+        {
+            fleet.Publish("kernel");
+        }
+        else
+        {
+            fleet.Agents.ToList().ForEach(agent => Report(agent, host => host with { RebootRequired = true }));
+        }
 
         await fleet.SetClockTo(window);
         await fleet.Run(schedule, window);
 
-        var version = fleet.Published.Last().Version;
-        Assert.Equal(gotIt, fleet.Done.Count(work => work.Installed.GetValueOrDefault(published) == version));
+        Assert.Equal(3, fleet.Done.Count(work => work.Installed.ContainsKey(approved)));
+        Assert.Equal(reboots, fleet.Done.Count(work => work.Job is RebootHost));
     }
 
     [Fact]
@@ -131,6 +154,15 @@ public sealed class NodeApprovalTests : IAsyncLifetime
 
     private void Report(InProcessAgent agent, Func<HostSeen, HostSeen> change) =>
         agent.Host.Says = report => report with { Host = change(report.Host! with { PendingUpdates = 0, PackageListsAt = fleet.Now }) };
+
+    private async Task<(Schedule Schedule, DateTimeOffset Window)> Approve(string package, bool acceptsNewer)
+    {
+        fleet.Publish(package);
+        var (schedule, window) = await Plan(RebootPolicy.IfNeeded, acceptsNewer);
+        var run = await fleet.Run(schedule, window, RunStatus.AwaitingApproval);
+        await fleet.Grains.RunsOf(schedule).Answer(run.Id, isApproved: true, "admin");
+        return (schedule, window);
+    }
 
     private async Task<(Schedule Schedule, DateTimeOffset Window)> Plan(RebootPolicy reboot, bool acceptsNewer = false)
     {

@@ -130,7 +130,7 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
 /// <param name="IsFirst">True when the last run left it out.</param>
 public sealed record ScheduledNode(NodeName Node, DateTimeOffset StartBy, bool IsFirst)
 {
-    /// <summary>True when the approved plan has said that it will or may reboot.</summary>
+    /// <summary>True unless the approved plan has said that it won't reboot.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRebootExpected { get; init; }
 }

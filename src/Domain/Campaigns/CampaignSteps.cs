@@ -297,6 +297,12 @@ internal static partial class CampaignSteps
             return Restored(campaign, node with { Note = note }, now);
         }
 
+        if (NewerVersions.ForbidsReboot(order, node.Node))
+        {
+            var note = $"{node.Node} needs a reboot and was not rebooted, because the approved plan didn't show one.";
+            return Restored(campaign, node with { Note = note }, now);
+        }
+
         var reason = seen.RebootRequired is null ? null : seen.RebootReason;
         return campaign.Go(node, order.ApproveReboots ? NodeStep.Approval : NodeStep.Ready, reason ?? $"{node.Node} is to reboot.", now);
     }

@@ -35,17 +35,17 @@ public static class NewerVersions
 
         var showedReboot = order.Reboot is not RebootPolicy.IfNeeded || before.Any(NeedsReboot)
             || order.Scheduled?.Any(one => one.Node == node && one.IsRebootExpected) is true;
-        if (!showedReboot && seen?.RebootRequired is true)
-        {
-            return Describe("need a reboot");
-        }
-
         return !showedReboot && after.FirstOrDefault(NeedsReboot) is { } package ? Describe($"need a reboot for {package}") : null;
 
         bool NeedsReboot(string name) => RestartForecast.ReasonOf(name, seen) is not null;
 
         string Describe(string effect) => $"The update of {node} would now {effect}, which the approved plan didn't show.";
     }
+
+    /// <summary>True when a node's approved plan expected no reboot. It is updated all the same, but not rebooted.</summary>
+    internal static bool ForbidsReboot(CampaignOrder order, NodeName node) =>
+        order is { AcceptNewerVersions: true, Plans: not null, Reboot: RebootPolicy.IfNeeded }
+        && order.Scheduled?.Any(one => one.Node == node && !one.IsRebootExpected) is true;
 
     private static string[] ListNames(PatchFindings found) => [.. found.Packages.Select(package => package.Name)];
 

@@ -49,14 +49,18 @@ public static class PlanReport
             return host;
         }
 
+        // Newer versions may need a reboot after all, and the node then does without.
         var restart = forecast.Restart;
-        var text = restart.Outlook switch
+        var outlook = restart.Outlook is RestartOutlook.NotExpected && plan.Order.AcceptNewerVersions
+            ? RestartOutlook.None
+            : restart.Outlook;
+        var text = outlook switch
         {
             RestartOutlook.None => string.Empty,
             RestartOutlook.Expected => $"{forecast.Downtime} Reason: {string.Join(", ", restart.Reasons)}.",
             _ => $"Only if the update turns out to require it. In that case: {forecast.Downtime}",
         };
-        return host with { RebootOutlook = restart.Outlook, Reboot = text };
+        return host with { RebootOutlook = outlook, Reboot = text };
     }
 
     private static string DescribeUpdate(RunTarget target) =>

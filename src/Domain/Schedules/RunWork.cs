@@ -60,7 +60,7 @@ public static class RunWork
 
         static ScheduledNode Schedule(RunTarget host) => new(host.Via.Node, host.StartBy!.Value, host.IsFirst)
         {
-            IsRebootExpected = host.RebootOutlook is RestartOutlook.Expected or RestartOutlook.Possible,
+            IsRebootExpected = host.RebootOutlook is not RestartOutlook.None,
         };
     }
 
