@@ -57,7 +57,7 @@ internal sealed class PveKernels(Host host)
     public InstalledKernel[] List()
     {
         var configured = Installed() is null ? installed : [];
-        var added = new AddedKernels(host).Read();
+        var added = KernelList.OfAdded(host).Read();
         var usesInitrds = UsesInitrds();
         var releases = ListBootFiles("vmlinuz-*-pve").Select(name => PlainText.Of(name["vmlinuz-".Length..], 200));
         return

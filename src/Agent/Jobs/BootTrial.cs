@@ -29,6 +29,11 @@ internal sealed class BootTrial(Host host, TimeProvider clock)
     /// <summary>Prepares the boot loader for the next boot. Returns why that has failed; null when the host may reboot.</summary>
     public async Task<string?> Prepare(KernelSeen seen)
     {
+        if (BringsNewKernel(seen))
+        {
+            RememberFailures(seen.Next!);
+        }
+
         if (IsWanted(seen))
         {
             return (await Run("arm", seen.Next!)).Problem;
@@ -75,6 +80,18 @@ internal sealed class BootTrial(Host host, TimeProvider clock)
     }
 
     private static bool BringsNewKernel(KernelSeen seen) => seen is { IsBehind: true, Pinned: false, Next: not null };
+
+    // A kernel that gets another try has not failed, unless it does so again.
+    private void RememberFailures(string next)
+    {
+        var list = KernelList.OfFailed(host);
+        var known = list.Read();
+        string[] failed = [.. known.Union(files.ReadFailures().Select(failure => failure.Release)).Except([next])];
+        if (!failed.SequenceEqual(known))
+        {
+            list.Write(failed);
+        }
+    }
 
     // Through env and by the host's own path, as the host's updates are run. Ending the agent doesn't interrupt the script.
     private async Task<(string Output, string? Problem)> Run(params string[] arguments)

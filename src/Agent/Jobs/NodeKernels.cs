@@ -57,6 +57,11 @@ internal sealed class NodeKernels(Host host, TimeProvider clock, CancellationTok
             return $"kernel {PlainText.Of(release, 200)} is not completely installed";
         }
 
+        if (KernelList.OfFailed(host).Read().Contains(release))
+        {
+            return $"kernel {release} has failed its trial boot. To go back to the one before it, name {release} as the kernel to revert";
+        }
+
         var unfit = await new ZfsFeatures(host).FindUnfit([release], stopping);
         return unfit.TryGetValue(release, out var reason) ? $"kernel {release} may not import the ZFS pools, because {reason}" : null;
     }

@@ -59,7 +59,7 @@ internal sealed class RemoveKernelHandler(Host host, TimeProvider clock) : IJobH
             return $"kernel {job.Release} is not newer than the running one";
         }
 
-        return job.IsAutomatic && !new AddedKernels(host).Read().Contains(job.Release)
+        return job.IsAutomatic && !KernelList.OfAdded(host).Read().Contains(job.Release)
             ? $"kernel {job.Release} was not installed by NannyOrleans"
             : null;
     }

@@ -40,11 +40,6 @@ internal sealed class KernelRemoval(Func<string[], Task<ProgramEnd>> run)
         }
 
         var installed = await ListInstalled();
-        if (installed is [])
-        {
-            return "dpkg lists no Proxmox kernel";
-        }
-
         var plan = KernelRemovalPlan.Create(releases, installed, await ListAvailable(installed));
         if (plan.Obstacle is not null || plan.Removals.Count is 0)
         {

@@ -24,6 +24,11 @@ internal sealed record KernelRemovalPlan(IReadOnlyList<KernelPackage> Removals, 
     public static KernelRemovalPlan Create(
         IReadOnlyCollection<string> releases, IReadOnlyList<KernelPackage> installed, IReadOnlyList<KernelPackage> available)
     {
+        if (installed.Count is 0)
+        {
+            return new([], []) { Obstacle = "dpkg lists no Proxmox kernel" };
+        }
+
         var removals = installed.Where(package => releases.Contains(package.Release)).ToList();
         var staying = installed.Except(removals).Select(package => package.Name).ToHashSet();
         var downgrades = new List<KernelPackage>();

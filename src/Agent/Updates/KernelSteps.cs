@@ -60,7 +60,7 @@ internal sealed partial class KernelSteps(Host host, TimeProvider clock)
                 return string.Empty;
             }
 
-            new AddedKernels(host).Add(added);
+            KernelList.OfAdded(host).Add(added);
 
             // A script that was cut off says nothing against its kernel.
             var hasFailed = update.Report is { Outcome: JobOutcome.Failed, ExitCode: not null, Code: not JobCode.Timeout };

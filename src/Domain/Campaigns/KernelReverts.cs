@@ -21,12 +21,21 @@ public static class KernelReverts
     /// <summary>True for a kernel's release, such as <c>7.0.14-1-pve</c>.</summary>
     public static bool IsRelease(string text) => KernelHolds.FindMetapackage(text) is not null && PackagePattern.IsName(text);
 
-    /// <summary>Lists the kernels that an order removes from a node, oldest first.</summary>
-    public static string[] ListRemoved(CampaignOrder order, NodePicture? seen) =>
-    [
-        .. (seen?.Boot?.Kernels ?? []).Select(kernel => kernel.Release)
-            .Where(release => order.RemoveKernel is { } bad && DebianVersion.Order.Compare(release, bad) >= 0),
-    ];
+    /// <summary>
+    /// Lists the kernels that an order removes from a node, oldest first. An incomplete or failed one just below the bad one goes too,
+    /// because it would become the default.
+    /// </summary>
+    public static string[] ListRemoved(CampaignOrder order, NodePicture? seen)
+    {
+        var installed = (seen?.Boot?.Kernels ?? []).Select(kernel => kernel.Release).ToArray();
+        var bad = Array.FindAll(installed, release => order.RemoveKernel is { } named && DebianVersion.Order.Compare(release, named) >= 0);
+        if (bad is [] || FindPrevious(order, seen) is not { } previous)
+        {
+            return bad;
+        }
+
+        return Array.FindAll(installed, release => DebianVersion.Order.Compare(release, previous) > 0);
+    }
 
     /// <summary>Says what happens to a node, for its plan.</summary>
     public static string Describe(CampaignOrder order, NodePicture? seen)
@@ -135,7 +144,7 @@ public static class KernelReverts
 
         if (FindPrevious(order, seen) is not { } previous)
         {
-            return [Forbid($"{seen!.Node} has no complete kernel that is older than {order.RemoveKernel}.")];
+            return [Forbid($"{seen!.Node} has no working kernel that is older than {order.RemoveKernel}.")];
         }
 
         return seen!.UnfitKernels?.GetValueOrDefault(previous) is { } reason
@@ -147,16 +156,25 @@ public static class KernelReverts
     internal static bool NeedsReboot(CampaignOrder order, NodePicture? seen) =>
         order.RemoveKernel is { } bad && seen?.KernelRunning is { } running && DebianVersion.Order.Compare(running, bad) >= 0;
 
-    /// <summary>Finds the kernel that a node reboots into; null for an order that reverts nothing.</summary>
-    internal static string? FindPrevious(CampaignOrder order, NodePicture? seen) => seen?.Boot?.Kernels
-        .LastOrDefault(kernel => order.RemoveKernel is { } bad && kernel.IsComplete && DebianVersion.Order.Compare(kernel.Release, bad) < 0)
-        ?.Release;
+    /// <summary>Finds the kernel that a node goes back to; null for an order that reverts nothing.</summary>
+    internal static string? FindPrevious(CampaignOrder order, NodePicture? seen)
+    {
+        if (order.RemoveKernel is not { } bad || seen?.Boot is not { } boot)
+        {
+            return null;
+        }
+
+        return boot.Kernels
+            .Where(kernel => kernel.Release == seen.KernelRunning || (kernel.IsComplete && kernel.Release != seen.FailedKernel))
+            .Select(kernel => kernel.Release)
+            .LastOrDefault(release => DebianVersion.Order.Compare(release, bad) < 0);
+    }
 
     /// <summary>Begins a node's turn once its conditions hold.</summary>
     internal static CampaignState Begin(CampaignState campaign, NodeProgress node, NodePicture? seen, DateTimeOffset now)
     {
         var order = campaign.Order!;
-        node = node with { BadKernel = order.RemoveKernel, PatchedAt = now };
+        node = node with { BadKernel = ListRemoved(order, seen).FirstOrDefault(order.RemoveKernel), PatchedAt = now };
         var step = NeedsReboot(order, seen) ? order.ApproveReboots ? NodeStep.Approval : NodeStep.Ready : NodeStep.Back;
         return campaign.Go(node, step, Describe(order, seen), now);
     }
@@ -189,6 +207,12 @@ public static class KernelReverts
     internal static CampaignState Remove(
         CampaignState campaign, NodeProgress node, ClusterPicture picture, DateTimeOffset now, Func<JobId> next)
     {
+        if (node.Work is [] && NeedsReboot(campaign.Order!, picture.Find(node.Node)))
+        {
+            var again = NextBoot.DescribeRemoval(node.Node, node.BadKernel);
+            return Halt(campaign, node, $"{node.Node} has booted the bad kernel since the plan was made. Revert it again: {again}", now);
+        }
+
         if (node.Work is [])
         {
             return AtGates(campaign, node, Gates.BeforePatch(campaign, node.Node, picture, now), now, () => Ask(

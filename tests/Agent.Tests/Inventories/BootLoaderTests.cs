@@ -84,15 +84,38 @@ public sealed class BootLoaderTests : IDisposable
     [Fact]
     public void Our_pin_after_a_failed_series_does_not_keep_the_old_series_from_its_fixes()
     {
-        host.Write("etc/kernel/proxmox-boot-pin", $"{Old}\n");
-        host.Write("etc/nannyagent/boot-once/pin", $"{Old}\n");
-        host.Write("etc/nannyagent/boot-once/failed", $"{New}\nit did not finish booting\n");
-        File.SetLastWriteTimeUtc(host.Host.At("/etc/nannyagent/boot-once/pin"), File.GetLastWriteTimeUtc(host.Host.At(BootTrialFiles.Pin)));
+        FallBackFrom(New);
         Assert.Equal(Old, new PveKernels(host.Host).Next([]).Release);
 
         Install(Old, Fix, New);
 
         Assert.Equal((Fix, null), (new PveKernels(host.Host).Next([]).Release, new PveKernels(host.Host).FindOwnersPin()));
+    }
+
+    [Theory]
+    [InlineData(New, true)]
+    [InlineData(Fix, false)]
+    public async Task A_revert_does_not_boot_a_kernel_that_had_failed_before_another_one_passed(string passing, bool isRefused)
+    {
+        Install(Old, Fix, New);
+        FallBackFrom(Fix);
+        host.Command("env", "rm -r $root/etc/nannyagent/boot-once $root/etc/kernel/proxmox-boot-pin");
+        var trial = new BootTrial(host.Host, TimeProvider.System) { IsOn = true };
+        Assert.Null(await trial.Prepare(new(Old, passing, Pinned: false, IsBehind: true, Problem: null)));
+
+        var obstacle = await new NodeKernels(host.Host, TimeProvider.System, default).FindObstacleToBoot(Fix);
+
+        Assert.Equal(isRefused ? $"kernel {Fix} has failed its trial boot" : null, obstacle?.Split(". ")[0]);
+    }
+
+    [Fact]
+    public async Task A_revert_does_not_reboot_while_dpkg_cannot_say_what_it_would_remove()
+    {
+        host.Command("env", "echo 'dpkg-query: error: failed to open package info file' >&2; exit 2");
+
+        var obstacle = await new NodeKernels(host.Host, TimeProvider.System, default).FindObstacleToRemoveAbove(Old);
+
+        Assert.Contains("dpkg lists no Proxmox kernel", obstacle);
     }
 
     [Theory]
@@ -119,6 +142,14 @@ public sealed class BootLoaderTests : IDisposable
         """;
 
     private Task<BootSeen> Read() => new BootLoader(host.Host, new(host.Host), TimeProvider.System).Read(Old, default);
+
+    private void FallBackFrom(string kernel)
+    {
+        host.Write("etc/kernel/proxmox-boot-pin", $"{Old}\n");
+        host.Write("etc/nannyagent/boot-once/pin", $"{Old}\n");
+        host.Write("etc/nannyagent/boot-once/failed", $"{kernel}\nit did not finish booting\n");
+        File.SetLastWriteTimeUtc(host.Host.At("/etc/nannyagent/boot-once/pin"), File.GetLastWriteTimeUtc(host.Host.At(BootTrialFiles.Pin)));
+    }
 
     private void Install(params string[] kernels)
     {

@@ -12,7 +12,7 @@ public sealed class KernelRevertsTests
     [Theory]
     [InlineData("newest", null)]
     [InlineData("not installed", "pve1 has no kernel 7.0.1-1-pve")]
-    [InlineData("the only one", "has no complete kernel that is older")]
+    [InlineData("the only one", "has no working kernel that is older")]
     [InlineData("pinned", "is pinned on pve1")]
     [InlineData("upgraded pool", $"Kernel {Old} may not import the ZFS pools of pve1, because its ZFS is too old.")]
     [InlineData("old agent", "may need an upgrade")]
@@ -52,6 +52,25 @@ public sealed class KernelRevertsTests
 
         update.End();
         Assert.Equal(NodeStep.Settle, update.Node.Step);
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void A_failed_or_incomplete_kernel_in_between_is_passed_over_and_removed_too(bool hasFailed, bool isIncomplete)
+    {
+        const string Between = "7.0.2-1-pve";
+        var boot = Both with { Kernels = [Both.Kernels[0], new(Between, !isIncomplete, IsOurs: true), Both.Kernels[1]] };
+        var update = new NodeUpdate(NodeStep.Preflight, Revert);
+        update.Change(node => node with { Boot = boot, KernelRunning = New, KernelNewest = New, FailedKernel = hasFailed ? Between : null });
+        Assert.Contains($"Kernel {Between}", CampaignPlan.Of(Revert, update.Picture, null, update.Now).KernelRevert);
+        update.Look();
+        Assert.Equal(Old, Assert.IsType<RebootHost>(update.CreateJob()).BootsKernel);
+
+        update.Change(node => node with { KernelRunning = Old, BootId = "next", RebootRequired = true });
+        update.End();
+
+        Assert.Equal(Between, Assert.IsType<RemoveKernel>(update.CreateJob()).Release);
     }
 
     [Theory]
