@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
@@ -36,10 +37,70 @@ public sealed class NodeSecurityTests : IAsyncLifetime
     public async Task A_fix_that_has_failed_on_the_leader_does_not_reach_the_others()
     {
         var schedule = await AddSchedule();
-        fleet.AtWork = work => Task.FromResult(work.Installed.Count is 0 || !work.Name.EndsWith("pve1", StringComparison.Ordinal));
+        fleet.Agents[0].Instead =
+            job => Task.FromResult(new JobReport(job.Id, JobOutcome.Failed, "No answer.") { Code = "repository-unreachable" });
 
         Assert.Empty(await PlayNight(schedule));
         Assert.Empty(await PlayNight(schedule));
+
+        fleet.Agents[0].Instead = null;
+        Assert.Equal(["pve1 openssl"], await PlayNight(schedule));
+        Assert.Equal(["pve2 openssl", "pve3 openssl"], await PlayNight(schedule));
+    }
+
+    [Fact]
+    public async Task The_fixes_need_less_of_the_window_than_a_full_upgrade()
+    {
+        var schedule = await AddSchedule();
+        var window = fleet.NextWindow(schedule);
+
+        await fleet.SetClockTo(window + schedule.Length - TimeSpan.FromMinutes(20));
+
+        Assert.All((await fleet.Run(schedule, window)).Targets, node => Assert.Equal(TargetStatus.Succeeded, node.Status));
+    }
+
+    [Fact]
+    public async Task A_node_with_an_older_agent_is_skipped_and_the_next_one_leads()
+    {
+        var schedule = await AddSchedule();
+        fleet.Agents[0].Host.Capabilities = [Capability.Protection];
+
+        Assert.Equal(["pve2 openssl"], await PlayNight(schedule));
+        Assert.Equal(["pve3 openssl"], await PlayNight(schedule));
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public async Task A_night_is_left_out_only_if_it_would_void_an_approval_of_exact_versions(bool acceptsNewer, int installations)
+    {
+        var schedule = await AddSchedule();
+        var upgrade = new CampaignOrder(PatchMode.Apply, "admin") { AcceptNewerVersions = acceptsNewer };
+        await fleet.Add(fleet.Nightly("hosts") with
+        {
+            Action = ScheduleAction.Campaign,
+            Campaign = upgrade,
+            When = "daily 05:00",
+            ApprovalLead = TimeSpan.FromHours(18),
+        });
+
+        Assert.Equal(installations, (await PlayNight(schedule)).Length);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_users_own_update_removes_a_bad_kernel_if_the_clusters_schedule_may(bool isAllowed)
+    {
+        var upgrade = new CampaignOrder(PatchMode.Apply, "admin") { RemoveBadKernels = isAllowed };
+        await fleet.Add(fleet.Nightly("hosts") with { Action = ScheduleAction.Campaign, Campaign = upgrade, Enabled = false });
+
+        var cluster = (await fleet.Machine("pve1")).Cluster;
+        var plan = await fleet.Grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value).Plan(new(PatchMode.Apply, "admin"));
+        await fleet.End(await fleet.Install("pve1"));
+
+        Assert.Equal(isAllowed, plan.Order.RemoveBadKernels);
+        Assert.Equal(isAllowed, Assert.IsType<PatchHost>(Assert.Single(fleet.Done).Job).RemovesBadKernels);
     }
 
     [Fact]

@@ -52,7 +52,10 @@ public record CampaignRequest(string? Mode) : IAudited
     /// <summary>Whether each node's update removes the kernels that apt no longer needs and that are older than the running one.</summary>
     public bool RemoveOldKernels { get; init; }
 
-    /// <summary>Whether a kernel that the update adds is removed and held if it can't be configured, or fails its trial boot.</summary>
+    /// <summary>
+    /// Whether a kernel that the update adds is removed and held if it can't be configured, or fails its trial boot. It is always on in a
+    /// cluster that has a schedule with this option.
+    /// </summary>
     public bool RemoveBadKernels { get; init; }
 
     /// <summary>

@@ -16,6 +16,9 @@ public sealed record Durations(IReadOnlyDictionary<string, Estimate> Known, Esti
     /// <summary>The age of the oldest work that counts: a slow day must not exclude a target for ever.</summary>
     public static readonly TimeSpan Memory = TimeSpan.FromDays(100);
 
+    /// <summary>The estimate for Debian's security fixes on a node, which take a fraction of its full upgrade.</summary>
+    public static readonly Estimate OfDebianFixes = new(120, 600);
+
     private static readonly Estimate AssumedOfRelease = new(900, 1800);
 
     /// <summary>Sums up work that has succeeded.</summary>

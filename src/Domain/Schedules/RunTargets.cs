@@ -127,7 +127,7 @@ public static class RunTargets
             Source = schedule.Patch.SourceNames() is [SourceName.Packages] ? null : source.Name,
             Vmid = machine.Guest?.Vmid,
             Around = machine.Machine?.Vm?.Cluster,
-            Takes = durations.For(durationKey),
+            Takes = schedule.InstallsDebianFixes ? Durations.OfDebianFixes : durations.For(durationKey),
         };
         if (!route.IsRefused)
         {

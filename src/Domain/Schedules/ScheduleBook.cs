@@ -36,6 +36,10 @@ public sealed record ScheduleBook
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, bool>? Answers { get; init; }
 
+    /// <summary>True when one of a cluster's schedules removes bad new kernels, which allows that for every update of its nodes.</summary>
+    public bool RemovesBadKernelsIn(ClusterId cluster) => Schedules.Any(
+        schedule => schedule.Campaign?.RemoveBadKernels is true && (schedule.Clusters is [] || schedule.Clusters.Contains(cluster)));
+
     /// <summary>Adds or replaces several schedules, or refuses all of them.</summary>
     public Outcome<ScheduleBook> WithAll(IEnumerable<Schedule> schedules)
     {

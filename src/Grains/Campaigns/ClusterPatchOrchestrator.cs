@@ -9,9 +9,11 @@ using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Grains.Telemetry;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Grains.Campaigns;
 
@@ -63,6 +65,12 @@ internal sealed partial class ClusterPatchOrchestrator(
 
     public async Task<CampaignPlan> Plan(CampaignOrder order)
     {
+        var installs = order is { Mode: PatchMode.Apply, ByHand: false, RemoveKernel: null, DebianSecurity: false };
+        if (installs && (await GrainFactory.Book().Get()).RemovesBadKernelsIn(Id))
+        {
+            order = order with { RemoveBadKernels = true };
+        }
+
         var seen = order.MayStopCeph() ? await GrainFactory.PictureForTakeDown(Id, order.Nodes, clock) : await Cluster.Picture(pace: null);
         var picture = await Groups.WithHolds(await Groups.WithWatches(await Groups.Into(seen.Picture)));
         var plan = CampaignPlan.Of(order, picture, seen.ServerOn, clock.GetUtcNow());

@@ -16,6 +16,7 @@ using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Forges;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Nodes;
+using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Grains.Telemetry;
 using NannyOrleans.Grains.Updates;
@@ -142,6 +143,10 @@ public static class OperationStart
         }
 
         order = pinned.Value;
+        if (target.IsHost && order.Work is WorkKind.Install && (await grains.Book().Get()).RemovesBadKernelsIn(target.Cluster))
+        {
+            order = order with { RemoveBadKernels = true };
+        }
 
         // The VM around a machine is hidden from who does not see its cluster. Its protection holds all the same, and as it is set.
         var asked = order.Protection;
