@@ -73,30 +73,21 @@ public sealed class CampaignDrainTests
         }
 
         string[] order = ["lab", "--mode", "apply", "--node", "pve1", "--reboot", "always", "--settle-seconds", "1"];
-        var plan = await Ctl(lab, ["rolling-update", "plan", .. order]);
+        var plan = await lab.Ctl(["rolling-update", "plan", .. order]);
         Assert.Matches(@"Remove the snapshots of these 3 guests, and migrate them: add\s+--remove-snapshots", plan);
 
         await lab.Server.Until(() => lab.Server.Get("/api/agents/102/restore-points"), all => all.AsArray().Count is 1, "its snapshot");
         string[] removal = ["restore-point", "remove", "102", $"nanny-{updates[1]}", "--yes"];
-        Assert.Matches("(?s)can then no longer be rolled back.*is removed", await Ctl(lab, removal));
-        Assert.Contains("is removed", await Ctl(lab, removal));
+        Assert.Matches("(?s)can then no longer be rolled back.*is removed", await lab.Ctl(removal));
+        Assert.Contains("is removed", await lab.Ctl(removal));
         Assert.DoesNotContain("nanny-", await lab.Lab.OnHost("pve1", "pct", "listsnapshot", "102"));
 
-        var timeline = await Ctl(lab, ["rolling-update", "start", .. order, "--remove-snapshots"]);
+        var timeline = await lab.Ctl(["rolling-update", "start", .. order, "--remove-snapshots"]);
         TestContext.Current.TestOutputHelper?.WriteLine($"{plan}\n{timeline}");
         Assert.Matches("Removing the snapshots that keep 200 app(,| and) 100 web-server-01", timeline);
         Assert.DoesNotContain("may still have its snapshots", timeline);
         Assert.Contains("All guests have left pve1.", timeline);
         Assert.Contains("Finished.", timeline);
-    }
-
-    private static async Task<string> Ctl(CampaignLab lab, string[] arguments)
-    {
-        var token = lab.Server.Client.DefaultRequestHeaders.Authorization!.Parameter!;
-        var settings = new Dictionary<string, string> { ["NANNY_URL"] = lab.Server.Url, ["NANNY_TOKEN"] = token };
-        await using var program = new RunningProgram([BuiltProgram.Of("Ctl"), .. arguments], settings);
-        await program.Exit();
-        return program.Log;
     }
 
     private static string?[] Ways(JsonNode plan) =>

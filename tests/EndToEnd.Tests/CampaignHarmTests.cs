@@ -72,6 +72,49 @@ public sealed class CampaignHarmTests
     }
 
     [Fact]
+    public async Task A_revert_is_refused_while_another_node_is_down()
+    {
+        Cluster.NeedContainers();
+        await using var lab = await CampaignLab.Up(Three, Plan, containers: 1);
+        await lab.Server.PatchToEnd($"{(await lab.Server.Get("/api/agents/pve1"))["id"]}", "apply");
+        await lab.Lab.Verb("power-off", "pve3");
+
+        Assert.Contains("Nothing was reverted.", await lab.Ctl("revert", "pve1", "pve-manager", "--yes"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Debians_fixes_are_reverted_if_their_node_fails_its_checks(bool revertHelps)
+    {
+        var hook = $$"""
+            mkdir /var/lib/lab-faults && cd /var/lib/lab-faults
+            dpkg-query -W lab-tls >good
+            echo 'dpkg-query -W lab-tls | cmp -s - good && {{(revertHelps ? "rm -f" : "touch")}} pvestatd || touch pvestatd' >hook
+            echo 'DPkg::Post-Invoke { "cd /var/lib/lab-faults; sh hook"; };' >/etc/apt/apt.conf.d/99fault
+            """;
+        Cluster.NeedContainers();
+        await using var lab = await CampaignLab.Up(Three, Plan, containers: 1, ("NANNY_Silo__AlertSeconds", "1"));
+        await lab.Lab.InHost("pve1", hook);
+        var before = await lab.Lab.InHost("pve1", "dpkg-query -W");
+
+        var id = await lab.Start(new() { ["mode"] = "apply", ["debian_security"] = true, ["nodes"] = new JsonArray("pve1") });
+
+        var ended = await lab.Ends(id);
+        Assert.True($"{ended["status"]}" is "halted", $"{ended}\n{await lab.Timeline(id)}");
+        Assert.Contains(" upgrade lab-tls", await lab.Lab.InHost("pve1", "cat /var/log/dpkg.log"), StringComparison.Ordinal);
+        Assert.Equal(before, await lab.Lab.InHost("pve1", "dpkg-query -W"));
+        var check = await lab.Server.PatchToEnd($"{(await lab.Server.Get("/api/agents/pve2"))["id"]}", "dry-run");
+        Assert.Equal(revertHelps, $"{check["packages_held"]}".Contains("lab-tls", StringComparison.Ordinal));
+        if (!revertHelps)
+        {
+            await lab.Server.Until(
+                () => lab.Server.Get("/api/alerts"), all => $"{all}".Contains("patch-failed", StringComparison.Ordinal), "the alert");
+            Assert.Contains("The automatic revert did not help", $"{await lab.Server.Get("/api/attention")}", StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task A_service_that_keeps_running_after_a_failed_reload_halts_before_the_reboot()
     {
         const string Hook = """

@@ -1,10 +1,12 @@
+using System.Net;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>A bad kernel is removed again, with the real apt and dpkg.</summary>
 [Collection("campaigns")]
-public sealed class CampaignKernelTests
+public sealed partial class CampaignKernelTests
 {
     private const string Plan = """
         host 1 pve1 10.99.0.11
@@ -44,10 +46,31 @@ public sealed class CampaignKernelTests
         await lab.Server.Until(
             () => lab.Server.Get("/api/agents/pve1"), node => $"{node}".Contains("unbootable", StringComparison.Ordinal), "the read-back");
 
-        await Finish(lab, await lab.Start(CreateRevert()));
+        var link = RevertLink().Match(await lab.Server.Page("/agents/pve1")).Value;
+        Assert.Contains($"Kernel {New} is removed", await lab.Server.Page(WebUtility.HtmlDecode(link)), StringComparison.Ordinal);
+        await lab.HurrySecondHealthChecks();
 
+        var printed = await lab.Ctl("revert-kernel", "pve1", "--yes");
+
+        Assert.Contains($"Kernel {New} was removed and is on hold.", printed, StringComparison.Ordinal);
         Assert.Equal(boots, await lab.Boots());
         await AssertIsGone(lab);
+    }
+
+    [Long]
+    [Fact]
+    public async Task An_update_writes_a_pin_to_the_boot_partitions_again()
+    {
+        Cluster.NeedContainers();
+        await using var lab = await CampaignLab.Up(["pve1"], Plan, containers: 1);
+        await lab.Lab.InHost("pve1", """
+            uname -r >/etc/kernel/proxmox-boot-pin && echo AAAA-0001 >/etc/kernel/proxmox-boot-uuids
+            echo 'DPkg::Post-Invoke { "rm -f /boot/grub/grub.cfg"; };' >/etc/apt/apt.conf.d/99reset
+            """);
+
+        await lab.Server.PatchToEnd($"{(await lab.Server.Get("/api/agents/pve1"))["id"]}", "apply");
+
+        Assert.True(File.Exists($"{lab.Lab.RootOf("pve1")}/boot/grub/grub.cfg"));
     }
 
     [Long]
@@ -72,6 +95,9 @@ public sealed class CampaignKernelTests
         Assert.Contains("can't be removed", $"{(await lab.Ends(await lab.Start(CreateRevert())))["reason"]}", StringComparison.Ordinal);
         Assert.Equal(boots, await lab.Boots());
     }
+
+    [GeneratedRegex("/campaigns/new[^\"]*remove_kernel[^\"]*")]
+    private static partial Regex RevertLink();
 
     private static JsonObject CreateOrder(bool removesBadKernels) =>
         new() { ["mode"] = "apply", ["remove_bad_kernels"] = removesBadKernels, ["limits"] = new JsonObject { ["settle_seconds"] = 1 } };

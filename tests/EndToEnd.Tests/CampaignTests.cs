@@ -119,7 +119,8 @@ internal sealed class CampaignLab(DataDirectory directory, LabCluster lab, Serve
     /// <param name="hosts">Its hosts.</param>
     /// <param name="plan">What the lab is made from; null for that many hosts with six containers.</param>
     /// <param name="containers">How many containers run.</param>
-    public static async Task<CampaignLab> Up(string[] hosts, string? plan = null, int containers = 6)
+    /// <param name="settings">The server's settings.</param>
+    public static async Task<CampaignLab> Up(string[] hosts, string? plan = null, int containers = 6, params (string, string)[] settings)
     {
         var directory = new DataDirectory();
         var lab = new LabCluster(directory.PathOf("lab"));
@@ -129,7 +130,7 @@ internal sealed class CampaignLab(DataDirectory directory, LabCluster lab, Serve
         }
 
         await lab.Verb(["up", "--ha-round-seconds", "0.2", .. plan is null ? ["--hosts", $"{hosts.Length}"] : (string[])["--plan", directory.PathOf("plan")]]);
-        var server = await Server.Start(directory.PathOf("data"));
+        var server = await Server.Start(directory.PathOf("data"), settings);
         try
         {
             await lab.Connect(server, hosts);
@@ -212,6 +213,16 @@ internal sealed class CampaignLab(DataDirectory directory, LabCluster lab, Serve
                 return campaign;
             }
         }
+    }
+
+    /// <summary>Runs <c>nannyctl</c>, and returns all that it has printed.</summary>
+    public async Task<string> Ctl(params string[] arguments)
+    {
+        var token = server.Client.DefaultRequestHeaders.Authorization!.Parameter!;
+        var settings = new Dictionary<string, string> { ["NANNY_URL"] = server.Url, ["NANNY_TOKEN"] = token };
+        await using var program = new RunningProgram([BuiltProgram.Of("Ctl"), .. arguments], settings);
+        await program.Exit();
+        return program.Log;
     }
 
     /// <summary>By default, each node waits two minutes for its second health check.</summary>

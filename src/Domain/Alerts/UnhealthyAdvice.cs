@@ -18,17 +18,21 @@ internal static class UnhealthyAdvice
                 + "Unless you are notified that it has recovered, it needs your attention.";
         }
 
-        if (watch.IsCleared)
-        {
-            return "The rollback did not help, so fix the cause on the machine or accept its state. Until then schedules skip it.";
-        }
-
         if (node is null)
         {
-            return null;
+            const string AfterRollback =
+                "The rollback did not help, so fix the cause on the machine or accept its state. Until then schedules skip it.";
+            return watch.IsCleared ? AfterRollback : null;
         }
 
+        // Another revert would undo an earlier update.
         var warning = watch.IsStillServing ? "Don't restart the service or reboot yet. " : null;
+        if (watch.IsCleared || watch.HasFailedRepair)
+        {
+            return $"{warning}The automatic revert did not help, so fix the cause or accept the node's state. "
+                + "Until then schedules update no node.";
+        }
+
         return $"{warning}Fix the cause, or revert the update on the node's page or with: nannyctl revert {node}";
     }
 }

@@ -33,7 +33,7 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsStillServing { get; init; }
 
-    /// <summary>True when the same checks failed after the rollback, so that the update is not the cause.</summary>
+    /// <summary>True when the checks still failed after the rollback, or a node's revert, so that the update is not the cause.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsCleared { get; init; }
 

@@ -199,7 +199,7 @@ public static class WatchLedger
                 Problem = Bounded(work.Failure?.Message),
                 IsRepairDue = isRepairDue,
                 IsStillServing = failing.AreOnlyReloads(),
-                IsCleared = work.Evidence?.IsCleared() is true,
+                IsCleared = work.Evidence?.IsCleared() is true || (work.IsOfHost && WasRevertedInVain(work)),
             };
         }
 
@@ -320,6 +320,9 @@ public static class WatchLedger
             Problem = Bounded($"Health checks fail: {CheckText.Summarize(certain)}."),
         };
     }
+
+    private static bool WasRevertedInVain(OperationRecord update) =>
+        update.Evidence?.Repair is { IsHealthy: false, Obstacle: null } repair && repair.Reverted.Count > 0;
 
     private static UpdateWatch Soon(UpdateWatch known, DateTimeOffset now) => known.IsWorse ? known with { LookAt = now } : known;
 

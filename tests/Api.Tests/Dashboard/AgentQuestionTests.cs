@@ -6,7 +6,7 @@ namespace NannyOrleans.Api.Tests.Dashboard;
 /// <summary>What somebody types into the agents page, as the API's filter.</summary>
 public sealed class AgentQuestionTests
 {
-    private static readonly HostRow Host = new()
+    internal static readonly HostRow Host = new()
     {
         Id = "01M83HW1FS84TGPXTCYJ45S8G9",
         Hostname = "pve1.example",

@@ -161,6 +161,14 @@ public sealed class NeedsTests
     }
 
     [Fact]
+    public void A_node_with_a_failed_service_is_not_called_down()
+    {
+        var node = AgentQuestionTests.Host with { UpdateStatus = "pending", UpdateFailure = new(JobCode.ProbeFailed, "pveproxy fails.") };
+
+        Assert.Equal(("Health checks failed", Mood.Bad), MachineState.Describe(node));
+    }
+
+    [Fact]
     public void A_row_comes_from_the_fields_of_its_alert_even_if_the_text_is_cut_off()
     {
         var alert = new Alert("overdue", AlertLevel.Warning, "key", "home: updates are…", "/compliance")

@@ -18,6 +18,7 @@ internal static class MachineState
     public static (string Word, Mood Mood) Describe(AgentRow row) => row switch
     {
         { UpdatePolicy: UpdatePolicy.Ignored } => ("Ignored", Mood.Neutral),
+        HostRow { IsDown: true } => ("Health checks failed", Mood.Bad), // its guests are still running
         { IsDown: true } => ("Down", Mood.Bad),
         _ when NeedsRepair(row) => ("Reload failed", Mood.Bad),
         _ when IsWaiting(row) => ("Scheduled", Mood.Waiting),
