@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Tests.Campaigns.Exploring;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Tests.Campaigns;
@@ -33,6 +34,19 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
 
     private static readonly Model Recall =
         Outside with { Unstartable = 6, Answers = false, Order = Plain with { Nodes = [Model.Name(0)] } };
+
+    private static readonly Model BadUpdate = new(2) { Faults = 0, Device = 1, Guest = true, BringsBadKernel = true };
+
+    // Only the first node's plan has shown a reboot. The window never ends.
+    private static readonly CampaignOrder Scheduled = Plain with
+    {
+        WindowEnd = DateTimeOffset.MaxValue,
+        Scheduled =
+        [
+            .. Enumerable.Range(0, 3)
+                .Select(node => new ScheduledNode(Model.Name(node), DateTimeOffset.MaxValue, false) { IsRebootExpected = node is 0 }),
+        ],
+    };
 
     public static TheoryData<string> Names => [.. Clusters.Keys];
 
@@ -73,6 +87,10 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["a kernel is reverted on three nodes, and something goes wrong"] = new(3) { Faults = 1, RunningBadKernel = 5, Order = Revert },
         ["a new agent reverts its kernel, and something goes wrong"] =
             new(1) { Faults = 2, NewAgents = 1, Guest = true, RunningBadKernel = 1, Order = Revert },
+        ["a kernel fails its trial and is removed, and something goes wrong"] =
+            BadUpdate with { Faults = 1, Guest = false, FailsTrial = true, Order = Plain with { RemoveBadKernels = true } },
+        ["a user may revert the kernel of a drained node that has failed its checks"] =
+            BadUpdate with { Faults = 1, Ha = true, NewAgents = 3, Order = Plain with { Nodes = [Model.Name(0)] } },
         ["four nodes"] = new(4) { Faults = 1 },
         ["a guest that HA ignores may go to one node, which refuses it"] = Outside with { Ha = true, Barred = 2, Refused = 4 },
         ["HA takes a guest away and brings it home in its own time"] = Away,
@@ -88,6 +106,16 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         ["a guest does not start on its target"] = Recall,
         ["a kernel is reverted on a node that runs it, and on one that doesn't"] =
             new(2) { Faults = 0, Device = 1, Guest = true, RunningBadKernel = 1, Order = Revert },
+        ["a kernel fails its trial and is removed"] = BadUpdate with { FailsTrial = true, Order = Plain with { RemoveBadKernels = true } },
+        ["a kernel fails its trial, and a user may revert it"] = BadUpdate with { FailsTrial = true, NewAgents = 3 },
+        ["three nodes get Debian's fixes at night"] =
+            new(3) { Order = Scheduled with { DebianSecurity = true, Reboot = RebootPolicy.Never } },
+        ["newer versions may exceed the approval"] = new(3)
+        {
+            Faults = 0,
+            MayExceedApproval = true,
+            Order = Scheduled with { AcceptNewerVersions = true, Plans = new Dictionary<NodeName, JobId>() },
+        },
         ["three nodes"] = new(3) { Faults = 1 },
         ["two nodes of which one is enough"] = new(2) { Faults = 0, TwoNode = true, Guest = true, Answers = true },
         ["OSDs come back late"] = new(2) { Faults = 0, Device = 1, Osds = CephUpdate.Reboot },

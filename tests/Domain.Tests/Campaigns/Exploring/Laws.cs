@@ -17,6 +17,7 @@ internal static class Laws
     {
         MayDisturb(world, work);
         MayTouchCeph(world, work);
+        MayFollowSchedule(world, work);
         if (world.Model.Order.ByHand && work.Kind is NodeWork.PatchGuests or NodeWork.PatchNode or NodeWork.Reboot)
         {
             throw new BrokenLaw($"{work.Kind} is asked for, which a user was to do.");
@@ -109,6 +110,13 @@ internal static class Laws
     /// <summary>A node stays with its person until they speak, and they are told that they may restart it only while that is so.</summary>
     public static void HasLooked(World world, CampaignState after)
     {
+        var hasJustHalted = after.Status is CampaignStatus.Halted && world.Campaign.Status is not CampaignStatus.Halted;
+        var isClean = after.Current is { PartlyUpdated: false } at && at.Work.All(work => work.End is not null);
+        if (world.Model.Order.DebianSecurity && hasJustHalted && isClean)
+        {
+            throw new BrokenLaw("A nightly run has halted, although it has left nothing behind.");
+        }
+
         if (!world.Model.Order.ByHand)
         {
             return;
@@ -161,6 +169,24 @@ internal static class Laws
         }
     }
 
+    private static void MayFollowSchedule(World world, CampaignWork work)
+    {
+        var order = world.Model.Order;
+        var current = world.Campaign.Current!.Node;
+        var isUnapproved = order.AcceptNewerVersions && order.Scheduled!.Any(slot => slot.Node == current && !slot.IsRebootExpected);
+        if ((order.DebianSecurity || isUnapproved) && work.Kind is not NodeWork.PatchNode)
+        {
+            throw new BrokenLaw($"{work.Kind} is asked for, although nobody has agreed to downtime on {current}.");
+        }
+
+        var hasFailedElsewhere = world.Jobs.Values.Any(
+            job => job is { Work.Kind: NodeWork.PatchNode, End: { Succeeded: false, NeverRan: false } } && job.Work.Via != work.Via);
+        if (order.DebianSecurity && hasFailedElsewhere && !world.Nodes.Any(node => node.Patched > 0))
+        {
+            throw new BrokenLaw($"{work.Via} is to get the fixes that have failed on another node.");
+        }
+    }
+
     // A power cut may come after the last look, and whoever ends a campaign lets Ceph move the data.
     private static void MayTouchCeph(World world, CampaignWork work)
     {
@@ -197,7 +223,10 @@ internal static class Laws
 
         var mayStay = world.Model.HaGuest is HaGuest.MovesForGood || IsOnNewerRelease(world);
         var isGone = world.Model.Guest && (!world.GuestRuns || (world.GuestAt is not 0 && !mayStay));
-        if (at.Step is NodeStep.Ready or NodeStep.Preflight
+
+        // A revert that takes over a halt finds its node drained, and leaves it so until the old kernel runs.
+        var wasTakenOver = world.Campaign.Order!.RemoveKernel != world.Model.Order.RemoveKernel;
+        if (at.Step is NodeStep.Ready or NodeStep.Preflight && !wasTakenOver
             && world.Faults == world.Model.Faults
             && (world.Maintenance is not 0 || world.CephFlag || isGone))
         {
@@ -245,7 +274,7 @@ internal static class Laws
                 node != world.GuestAt && (world.Model.Barred & (1 << node)) is 0 && move?.Barred?.Contains(Model.Name(node)) is not true);
         others = others.Where(node => !(world.Nodes[node].Release < world.Nodes[world.GuestAt].Release));
         if (work.Kind is NodeWork.StopGuest && !world.IsHas && world.Model.Order.Drain is DrainPolicy.Migrate && others.Any()
-            && world.Model.Unstartable is 0)
+            && !world.WasGuestRecalled)
         {
             throw new BrokenLaw($"The guest is to be shut down, and {Model.Name(others.First())} could have it.");
         }
@@ -293,8 +322,9 @@ internal static class Laws
             throw new BrokenLaw("A node is done and was not patched.");
         }
 
-        if (world.Campaign.Nodes.Any(
-            node => node.Step is NodeStep.Done && world.Nodes[World.Index(node.Node)].Kernel is not BadKernel.Absent))
+        var reverted = world.Campaign.Nodes.Where(node => world.Campaign.Order is { RemoveKernel: not null } order
+            && order.Nodes?.Contains(node.Node) is not false);
+        if (reverted.Any(node => node.Step is NodeStep.Done && world.Nodes[World.Index(node.Node)].Kernel is not BadKernel.Absent))
         {
             throw new BrokenLaw("A node is done, and still has the bad kernel.");
         }
@@ -303,6 +333,11 @@ internal static class Laws
             && !((world.GuestAt is 0 || IsOnNewerRelease(world) || world.WasResumedWithoutGuest) && world.GuestRuns))
         {
             throw new BrokenLaw("It is completed, nothing went wrong, and the guest does not run at home.");
+        }
+
+        if (world.Nodes.Count(node => node.Kernel is BadKernel.OnTrial or BadKernel.Failed) > 1)
+        {
+            throw new BrokenLaw("A kernel that has failed its trial is tried on another node.");
         }
 
         if (world.Campaign is { Status: CampaignStatus.Halted, Current: { } at })

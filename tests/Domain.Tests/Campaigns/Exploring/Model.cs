@@ -37,6 +37,15 @@ public sealed record Model(int Nodes)
     /// <summary>Nodes that run the bad kernel at the beginning of a kernel revert, as bits. The others only have it installed.</summary>
     public int RunningBadKernel { get; init; }
 
+    /// <summary>Whether the update installs the bad kernel, which a user may then revert wherever the campaign halts.</summary>
+    public bool BringsBadKernel { get; init; }
+
+    /// <summary>Whether that kernel fails its trial boot.</summary>
+    public bool FailsTrial { get; init; }
+
+    /// <summary>Whether an update may turn out to do more than was approved.</summary>
+    public bool MayExceedApproval { get; init; }
+
     /// <summary>Whether each node's next boot, and that one alone, is to bring an older kernel.</summary>
     public bool PinnedOnce { get; init; }
 

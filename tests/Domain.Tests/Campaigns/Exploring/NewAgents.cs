@@ -37,8 +37,9 @@ internal static class NewAgents
             }
             else if (world.IsQuorate)
             {
-                yield return ($"the agent of n{node} starts its guests", false, () => End(world, job, new(true, null)));
-                if (world.Faults > 0)
+                var end = BadKernels.EndReboot(world.Nodes[node]);
+                yield return ($"the agent of n{node} starts its guests", false, () => End(world, job, end));
+                if (world.Faults > 0 && end.Succeeded)
                 {
                     var harm = new WorkEnd(true, "Its checks have failed.") { HasFailedChecks = true };
                     var harmed = world with { Faults = world.Faults - 1, Harmed = node };

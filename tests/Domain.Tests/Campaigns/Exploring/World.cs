@@ -84,6 +84,12 @@ internal sealed partial record World(
 
     public int LocksMet { get; init; }
 
+    /// <summary>Whether the guest has migrated home because it was down on another node. It is then not tried on a third.</summary>
+    public bool WasGuestRecalled { get; init; }
+
+    /// <summary>Whether the bad kernel has failed its trial somewhere, so that no update installs it any more.</summary>
+    public bool IsKernelHeld { get; init; }
+
     public static World Begin(Model model)
     {
         var nodes = Enumerable.Range(0, model.Nodes)
@@ -239,6 +245,11 @@ internal sealed partial record World(
         yield return ("a user pauses it", CampaignMachine.Pause(Campaign, "admin", Now));
         yield return ("a user resumes it", CampaignMachine.Resume(Campaign, "admin", null, Now));
         yield return ("a user aborts it", CampaignMachine.Abort(Campaign, "admin", Now));
+        if (BadKernels.TakeOver(this) is { } reverted)
+        {
+            yield return ("a user reverts the kernel", reverted);
+        }
+
         if (Campaign.Current is { } node)
         {
             yield return ("a user approves", CampaignMachine.Approve(Campaign, node.Node, "admin", Now));
@@ -300,6 +311,12 @@ internal sealed partial record World(
             yield return ($"{name} meets a lock", false, () => With(locked) with { LocksMet = LocksMet + 1 });
         }
 
+        if (job.Work.Kind is NodeWork.PatchNode && Model.MayExceedApproval)
+        {
+            var unapproved = new WorkEnd(false, "It was not approved.") { ChangedNothing = true, IsUnapproved = true };
+            yield return ($"{name} exceeds its approval", false, () => With(job with { Started = true, End = unapproved }));
+        }
+
         if (job.Plan is not null)
         {
             yield return (name, false, () => NewAgents.Begin(this, job));
@@ -344,21 +361,27 @@ internal sealed partial record World(
             With(node, Nodes[node] with { Patched = Nodes[node].Patched + 1 }) with { OldOsds = OldOsds | (1 << node) },
         NodeWork.RestartCeph => StopOsd(node),
         NodeWork.RemoveKernel => With(node, Nodes[node] with { Kernel = BadKernel.Absent }),
-        NodeWork.PatchNode => With(node, Nodes[node] with { Patched = Nodes[node].Patched + 1, NeedsReboot = true }),
+        NodeWork.PatchNode => With(
+            node, Nodes[node] with { Patched = Nodes[node].Patched + 1, NeedsReboot = true, Kernel = BadKernels.AfterUpdate(this, node) }),
         // Without quorum /etc/pve can't be written; then the command fails, which the failing branch shows.
         NodeWork.MaintenanceOn => this with { Maintenance = Maintenance | (1 << Index(Campaign.Current!.Node)) },
         NodeWork.MaintenanceOff => AfterMaintenance(Index(Campaign.Current!.Node)),
         NodeWork.CephFlagsOn or NodeWork.CephFlagsOff => Flag(isSet: work.Kind is NodeWork.CephFlagsOn),
         NodeWork.StopGuest when GuestAt == node => this with { GuestRuns = false, HaIsToStop = IsHas, Answered = false },
         NodeWork.StartGuest when GuestAt == node => this with { GuestRuns = true, HaIsToStop = false, Answered = false },
-        NodeWork.MoveGuest when GuestAt == node => MoveGuest(Index(work.Target!.Value)) with { Answered = false },
+        NodeWork.MoveGuest when GuestAt == node => MoveGuest(Index(work.Target!.Value)) with
+        {
+            Answered = false,
+            WasGuestRecalled = WasGuestRecalled || (!GuestRuns && node is not 0 && Campaign.Current?.Step is NodeStep.Drain),
+        },
         _ => this,
     };
 
     internal World Reboot(WorldJob job)
     {
         var node = Index(job.Work.Via);
-        return With(node, Nodes[node] with { IsPinnedOnce = job.PinsKernel }).Down(node);
+        var kernel = BadKernels.AtReboot(this, node, job.PinsKernel);
+        return With(node, Nodes[node] with { IsPinnedOnce = job.PinsKernel, Kernel = kernel }).Down(node);
     }
 
     internal World Down(int node) =>
@@ -379,10 +402,11 @@ internal sealed partial record World(
             Kernel = BadKernels.AfterBoot(Nodes[node]),
             IsPinnedOnce = false,
         });
+        world = world with { IsKernelHeld = IsKernelHeld || world.Nodes[node].Kernel is BadKernel.Failed };
         world = IsHas && GuestAt == node && !HaIsToStop ? world with { GuestRuns = true } : world;
         var reboots = Jobs.Values.Where(job => job is { Started: true, End: null, Plan: null, Work.Kind: NodeWork.Reboot });
         return reboots.FirstOrDefault(job => job.Work.Via == Model.Name(node)) is { } reboot
-            ? world.With(reboot with { End = new(true, null) })
+            ? world.With(reboot with { End = BadKernels.EndReboot(world.Nodes[node]) })
             : world;
     }
 
@@ -479,6 +503,9 @@ internal sealed partial record World(
             .Append(PersonKey)
             .Append(CephKey)
             .Append(NewAgentsKey)
+            .Append(IsKernelHeld ? 'k' : '-')
+            .Append(WasGuestRecalled ? 'c' : '-')
+            .Append(Campaign.Order!.RemoveKernel is null ? '-' : 'v')
             .Append('|')
             .Append(Faults)
             .Append('|');
@@ -502,7 +529,8 @@ internal sealed partial record World(
                     .Append('/').Append(node.Anew)
                     .Append(node.BootId ?? "-")
                     .Append(node.Kernel)
-                    .Append(node.BadKernel);
+                    .Append(node.BadKernel)
+                    .Append(node.MissedKernel);
             foreach (var move in node.Guests ?? [])
             {
                 key.Append((int)move.Way).Append(move.Target?.Value).Append(move.ThroughHa ? 't' : '-').AppendJoin('+', move.Barred ?? [])
@@ -552,6 +580,8 @@ internal sealed partial record World(
         {
             null => '?',
             { HasFailedChecks: true } => 'h',
+            { WrongKernel: true } => 'w',
+            { IsUnapproved: true } => 'a',
             { Succeeded: true } => '+',
             { TooLate: true } => 'l',
             { NeverRan: true } => '0',
