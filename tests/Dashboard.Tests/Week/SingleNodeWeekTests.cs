@@ -82,7 +82,7 @@ public sealed class SingleNodeWeekTests
     {
         lab.Offer("pihole", new("openssl", "3.0.15", "3.0.16", Security: true), new("tzdata", "2026a", "2026b"));
         lab.Offer("sandbox", [new("openssl", "3.0.15", "3.0.16", Security: true)]);
-        await Play("security", At(1, 1));
+        await PlayNight(1);
 
         var (guest, job) = Assert.Single(lab.Installed);
         Assert.Equal(("pihole", true, true), (guest, job.SecurityOnly, job.Protection!.IsNightly));
@@ -95,7 +95,7 @@ public sealed class SingleNodeWeekTests
         await Inspect("scheduled-guest");
         foreach (var day in (int[])[2, 3, 4])
         {
-            await Play("security", At(day, 1));
+            await PlayNight(day);
         }
 
         Assert.Empty(ListNewEmails().Select(email => email.TextBody));
@@ -114,7 +114,7 @@ public sealed class SingleNodeWeekTests
         await Inspect("approval");
         await Click("Approve");
         await Expect(tab.Page.GetByText("Approved.")).ToBeVisibleAsync();
-        await Play("security", At(5, 1));
+        await PlayNight(5);
         await Play("hosts", At(5, 3));
 
         Assert.Single(lab.Done, work => work.Job is RebootHost);
@@ -133,7 +133,7 @@ public sealed class SingleNodeWeekTests
     {
         lab.Offer("caddy", [new(PlayedHomelab.Revertible, "1.22", "1.26")]);
         lab.Offer("jellyfin", [new(PlayedHomelab.Fatal, "10.9", "10.10")]);
-        await Play("security", At(6, 1));
+        await PlayNight(6);
         Assert.Empty(ListNewEmails().Select(email => email.TextBody));
         await Play("guests", At(6, 3));
 
@@ -161,6 +161,12 @@ public sealed class SingleNodeWeekTests
     {
         var local = DateTime.SpecifyKind(monday.AddDays(day).AddHours(hour), DateTimeKind.Unspecified);
         return new(local, Chromium.Zone.GetUtcOffset(local));
+    }
+
+    private async Task PlayNight(int day)
+    {
+        await Play("node-security", At(day - 1, 23));
+        await Play("security", At(day, 1));
     }
 
     private async Task Play(string schedule, DateTimeOffset window)
