@@ -84,6 +84,6 @@ reload_proxmox_daemons() {
     notes=$work/services
     for daemon in pvedaemon pveproxy spiceproxy pvestatd pvescheduler; do
         ! systemctl is-active --quiet "$daemon.service" || limited systemctl reload "$daemon.service" \
-            || warn "$daemon could not be reloaded."
+            || warn "$daemon could not be reloaded. To see why, run: journalctl -u $daemon"
     done
 }

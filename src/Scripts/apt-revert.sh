@@ -223,6 +223,7 @@ install_saved_packages() {
     rm -f /var/cache/apt/pkgcache.bin # apt does this itself when it uses that cache
     restore_package_state || { result=100; echo 'E: The checksums of configuration files could not be restored.' >>"$work/revert-log"; }
     cp "$work/revert-log" "$work/log"
+    [ -z "$host" ] || [ "$result" -ne 0 ] || reload_proxmox_daemons
     return "$result"
 }
 

@@ -32,7 +32,7 @@ public sealed class AptDebianFixesTests
     [Theory]
     [InlineData("lab-curl", "")]
     [InlineData("liblab-tls", "reload pvedaemon.service\nreload pveproxy.service\n")]
-    public async Task A_library_fix_reloads_the_running_daemons_of_Proxmox_and_restarts_nothing(string package, string calls)
+    public async Task A_library_fix_and_its_revert_reload_the_running_daemons_of_Proxmox(string package, string calls)
     {
         await using var machine = await DebianMachine.Start(isContainer: false, "bookworm");
         await machine.Install(Each("1", "proxmox-ve", package));
@@ -47,11 +47,12 @@ public sealed class AptDebianFixesTests
             esac
             """);
         await machine.Succeed("chmod +x /usr/local/bin/systemctl && mkdir -p /run/systemd/system && touch /calls");
-        machine.Variables = ["NANNY_DEBIAN_FIXES=1"];
 
-        (await machine.Patch("--host", "--security-only")).Succeeded();
+        var installed = await RevertRun.Start(machine, $"{RevertRun.Saving} NANNY_DEBIAN_FIXES=1", "--host", "--security-only");
+        Assert.Equal((0, calls), (installed.Result.ExitCode, machine.Read("/calls")));
 
-        Assert.Equal(calls, machine.Read("/calls"));
+        var reverted = await RevertRun.Start(machine, RevertRun.Reverting(package), "--host");
+        Assert.Equal(($"{package} reverted", calls + calls), (reverted.States, machine.Read("/calls")));
     }
 
     [Fact]
