@@ -30,7 +30,9 @@ public sealed partial class CampaignKernelTests
 
         await Finish(lab, await lab.Start(CreateOrder(removesBadKernels: true)));
 
-        Assert.Contains("The DKMS module gasket could not be built", $"{await lab.Server.Get("/api/patches")}", StringComparison.Ordinal);
+        var update = (await lab.Server.Get("/api/patches?mode=apply"))[0]!;
+        Assert.Contains("The DKMS module gasket could not be built", $"{update}", StringComparison.Ordinal);
+        Assert.Matches("(?s)make.log for more.*Removing kernel", await lab.Ctl("task", $"{update["operation_id"]}"));
         await AssertIsGone(lab);
     }
 

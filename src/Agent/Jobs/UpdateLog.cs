@@ -19,6 +19,7 @@ internal sealed class UpdateLog(JournalEntry job, JobProgress progress)
     private readonly List<string> texts = [];
     private long length;
     private long sentOfRun;
+    private JournalEntry? firstRun;
 
     /// <summary>True while nothing is in it.</summary>
     public bool IsEmpty => texts is [];
@@ -34,6 +35,11 @@ internal sealed class UpdateLog(JournalEntry job, JobProgress progress)
     {
         foreach (var chunk in lines.Chunk(LinesInPiece))
         {
+            if (IsEmpty && firstRun is not null)
+            {
+                Take(firstRun);
+            }
+
             var lacksLineEnd = texts is [.., var last] && !last.EndsWith('\n');
             Add($"{(lacksLineEnd ? "\n" : "")}{string.Join('\n', chunk)}\n");
         }
@@ -72,6 +78,9 @@ internal sealed class UpdateLog(JournalEntry job, JobProgress progress)
             },
         };
     }
+
+    /// <summary>Notes a run whose own output is the job's. If lines follow, the log replaces that output and begins with it.</summary>
+    public void TakeIfContinued(JournalEntry run) => firstRun = run;
 
     /// <summary>Adds a run that has ended, and sends what it has printed since the last look.</summary>
     public void Take(JournalEntry run)

@@ -38,11 +38,6 @@ internal sealed class ExamineFailure : IUpdateStep
 
         await update.Journal.Once("examined", string.Empty);
         var lines = await new ServiceRepair(update.Checker.Observer, update.Journal).ReadLogs(failed, before);
-        if (lines.Length > 0 && update.Runs.Log.IsEmpty)
-        {
-            update.Runs.Log.Take(update.Installation); // a joined log replaces the installation's own
-        }
-
         update.Runs.Log.AddLines(lines);
         var hasInstalled = update.Effect is not (PatchEffect.Nothing or PatchEffect.Restarted);
         if (update.IsOfHost || update.HasNoProtection || !hasInstalled || StoppedUnits.ListCandidates(failed).Length is 0)

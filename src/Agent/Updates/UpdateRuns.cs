@@ -52,6 +52,7 @@ internal sealed class UpdateRuns(
         if (!hasOtherRuns)
         {
             await Run(job, installation, progress with { RunsToItsEnd = runsToItsEnd });
+            Log.TakeIfContinued(installation);
             return;
         }
 
