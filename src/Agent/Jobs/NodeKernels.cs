@@ -59,7 +59,7 @@ internal sealed class NodeKernels(Host host, TimeProvider clock, CancellationTok
 
         if (KernelList.OfFailed(host).Read().Contains(release))
         {
-            return $"kernel {release} has failed its trial boot. To go back to the one before it, name {release} as the kernel to revert";
+            return $"kernel {release} has failed its trial boot. To go back to the one before it, revert {release} too.";
         }
 
         var unfit = await new ZfsFeatures(host).FindUnfit([release], stopping);
@@ -71,7 +71,7 @@ internal sealed class NodeKernels(Host host, TimeProvider clock, CancellationTok
     {
         var newer = kernels.List().Select(kernel => kernel.Release).SkipWhile(other => other != release).Skip(1);
         return await Packages.FindObstacle([.. newer]) is { } obstacle
-            ? $"the newer kernel can't be removed, because {obstacle}. Pin the old one instead: {BootTool} kernel pin {release}"
+            ? $"the newer kernel can't be removed, because {obstacle}. Run {BootTool} kernel pin {release} on the node instead."
             : null;
     }
 

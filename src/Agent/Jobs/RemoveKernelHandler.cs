@@ -31,7 +31,8 @@ internal sealed class RemoveKernelHandler(Host host, TimeProvider clock) : IJobH
         }
 
         progress.Running();
-        var listed = await new JobSteps(host, entry, clock, stopping).Once("kernels", string.Join('\n', ListKernels(job)));
+        var steps = new JobSteps(host, entry, clock, stopping);
+        var listed = await steps.Once("kernels", string.Join('\n', ListKernels(job, kernels.Running)));
         var releases = listed.Split('\n');
         if (await kernels.Remove(releases) is { } problem)
         {
@@ -44,8 +45,16 @@ internal sealed class RemoveKernelHandler(Host host, TimeProvider clock) : IJobH
         entry.Finish(JobOutcome.Succeeded, $"removed kernel {string.Join(", ", releases)}");
     }
 
-    private IEnumerable<string> ListKernels(RemoveKernel job) => new PveKernels(host).List().Select(kernel => kernel.Release)
-        .Where(release => !job.IsAutomatic && DebianVersion.Order.Compare(release, job.Release) > 0).Prepend(job.Release);
+    /// <summary>Lists what a job removes. A revert includes any kernel that has failed before, and would now become the default.</summary>
+    internal IEnumerable<string> ListKernels(RemoveKernel job, string running)
+    {
+        var failed = KernelList.OfFailed(host).Read().Where(release => IsAbove(release, running));
+        var installed = new PveKernels(host).List().Select(kernel => kernel.Release);
+        var others = job.IsAutomatic ? [] : installed.Where(release => IsAbove(release, job.Release) || failed.Contains(release));
+        return others.Prepend(job.Release).Distinct();
+
+        static bool IsAbove(string release, string other) => DebianVersion.Order.Compare(release, other) > 0;
+    }
 
     private string? FindObstacle(RemoveKernel job, string running)
     {

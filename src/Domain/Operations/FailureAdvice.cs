@@ -370,8 +370,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             "was not rebooted, because a guest did not shut down in time",
             "Find out why the guest ignores the shutdown. A VM needs a running QEMU guest agent, or ACPI."),
         ["no-fallback"] = new(
-            "was not rebooted, because the fallback to its running kernel could not be set up",
-            "Fix what the message names, or turn the fallback off with nannyagent set boot_once false."),
+            "was not rebooted, because its next boot could not be prepared",
+            "Fix what the message names. If that is the fallback, you can also turn it off with nannyagent set boot_once false."),
         ["start-stopped-unsupported"] = new(
             "is not a container, and only containers are started for an update", "Try again without the option."),
         ["invalid-job"] = new("has an agent that is too old for this task", "Upgrade the agent."),

@@ -102,7 +102,7 @@ public static class RollbackHolds
         }
 
         return Holding(versions, step, [step], now) is { } hold
-            ? hold with { Reason = $"Kernel {kernels[0]} on {step.Node} was reverted, so it is held on all nodes", IsClusterWide = true }
+            ? hold with { Reason = $"Kernel {kernels[0]} was rejected on {step.Node}, so it is held on all nodes", IsClusterWide = true }
             : null;
     }
 

@@ -106,6 +106,8 @@ public sealed class BootLoaderTests : IDisposable
         var obstacle = await new NodeKernels(host.Host, TimeProvider.System, default).FindObstacleToBoot(Fix);
 
         Assert.Equal(isRefused ? $"kernel {Fix} has failed its trial boot" : null, obstacle?.Split(". ")[0]);
+        var removed = new RemoveKernelHandler(host.Host, TimeProvider.System).ListKernels(new(default, 60, New), running: Old);
+        Assert.Equal(isRefused ? [New, Fix] : [New], removed);
     }
 
     [Fact]

@@ -62,7 +62,8 @@ public sealed class KernelRevertsTests
         const string Between = "7.0.2-1-pve";
         var boot = Both with { Kernels = [Both.Kernels[0], new(Between, !isIncomplete, IsOurs: true), Both.Kernels[1]] };
         var update = new NodeUpdate(NodeStep.Preflight, Revert);
-        update.Change(node => node with { Boot = boot, KernelRunning = New, KernelNewest = New, FailedKernel = hasFailed ? Between : null });
+        update.Change(node => node with { Boot = boot, KernelRunning = New, KernelNewest = New });
+        update.Change(node => node with { FailedKernel = hasFailed ? Between : null });
         Assert.Contains($"Kernel {Between}", CampaignPlan.Of(Revert, update.Picture, null, update.Now).KernelRevert);
         update.Look();
         Assert.Equal(Old, Assert.IsType<RebootHost>(update.CreateJob()).BootsKernel);
