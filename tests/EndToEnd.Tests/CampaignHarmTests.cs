@@ -110,7 +110,7 @@ public sealed class CampaignHarmTests
         {
             await lab.Server.Until(
                 () => lab.Server.Get("/api/alerts"), all => $"{all}".Contains("patch-failed", StringComparison.Ordinal), "the alert");
-            Assert.Contains("The automatic revert did not help", $"{await lab.Server.Get("/api/attention")}", StringComparison.Ordinal);
+            Assert.Contains("The automatic repair did not help", $"{await lab.Server.Get("/api/attention")}", StringComparison.Ordinal);
         }
     }
 

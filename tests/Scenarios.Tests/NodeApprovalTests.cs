@@ -108,8 +108,9 @@ public sealed class NodeApprovalTests : IAsyncLifetime
         }
 
         await fleet.SetClockTo(window);
-        await fleet.Run(schedule, window);
+        var report = new ResultReport([], []).Build([await fleet.Run(schedule, window)]);
 
+        Assert.Equal(reboots is 0, report.Lines.Any(line => line.Text.Contains("was not rebooted", StringComparison.Ordinal)));
         Assert.Equal(3, fleet.Done.Count(work => work.Installed.ContainsKey(approved)));
         Assert.Equal(reboots, fleet.Done.Count(work => work.Job is RebootHost));
     }

@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Campaigns;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
@@ -88,12 +89,22 @@ public sealed class NodeSecurityTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_users_own_update_removes_a_bad_kernel_if_the_clusters_schedule_may(bool isAllowed)
+    [InlineData("allows it", true)]
+    [InlineData("is undecided", false)]
+    [InlineData("runs once", false)]
+    [InlineData("is for one node", false)]
+    public async Task A_users_own_update_removes_a_bad_kernel_if_the_clusters_schedule_may(string schedule, bool isAllowed)
     {
-        var upgrade = new CampaignOrder(PatchMode.Apply, "admin") { RemoveBadKernels = isAllowed };
-        await fleet.Add(fleet.Nightly("hosts") with { Action = ScheduleAction.Campaign, Campaign = upgrade, Enabled = false });
+        await fleet.Add(fleet.Nightly("hosts") with
+        {
+            Action = ScheduleAction.Campaign,
+            Campaign = new CampaignOrder(PatchMode.Apply, "admin")
+            {
+                RemoveBadKernels = schedule is not "is undecided",
+                Nodes = schedule is "is for one node" ? [NodeName.Parse("pve2")] : null,
+            },
+            When = schedule is "runs once" ? OneTime.When(fleet.Now.AddDays(30)) : "first Saturday at 03:00",
+        });
 
         var cluster = (await fleet.Machine("pve1")).Cluster;
         var plan = await fleet.Grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value).Plan(new(PatchMode.Apply, "admin"));

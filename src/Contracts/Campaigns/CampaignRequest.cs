@@ -53,8 +53,8 @@ public record CampaignRequest(string? Mode) : IAudited
     public bool RemoveOldKernels { get; init; }
 
     /// <summary>
-    /// Whether a kernel that the update adds is removed and held if it can't be configured, or fails its trial boot. It is always on in a
-    /// cluster that has a schedule with this option.
+    /// Whether a kernel that the update adds is removed and held if it can't be configured, or fails its trial boot. It is always on if
+    /// a repeating schedule for all of the cluster's nodes has it, and none turns it off.
     /// </summary>
     public bool RemoveBadKernels { get; init; }
 

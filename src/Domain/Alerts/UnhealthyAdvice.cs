@@ -29,7 +29,7 @@ internal static class UnhealthyAdvice
         var warning = watch.IsStillServing ? "Don't restart the service or reboot yet. " : null;
         if (watch.IsCleared || watch.HasFailedRepair)
         {
-            return $"{warning}The automatic revert did not help, so fix the cause or accept the node's state. "
+            return $"{warning}The automatic repair did not help, so fix the cause or accept the node's state. "
                 + "Until then schedules update no node.";
         }
 

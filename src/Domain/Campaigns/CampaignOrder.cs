@@ -58,6 +58,10 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AcceptNewerVersions { get; init; }
 
+    /// <summary>The nodes whose approved plan showed no reboot. They are updated, but not rebooted; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<NodeName>? WithoutReboot { get; init; }
+
     /// <summary>What happens when a node fails.</summary>
     public FailurePolicy OnFailure { get; init; }
 
@@ -128,12 +132,7 @@ public sealed record CampaignOrder(PatchMode Mode, string RequestedBy) : PatchOp
 /// <param name="Node">The node.</param>
 /// <param name="StartBy">The last moment to begin it.</param>
 /// <param name="IsFirst">True when the last run left it out.</param>
-public sealed record ScheduledNode(NodeName Node, DateTimeOffset StartBy, bool IsFirst)
-{
-    /// <summary>True unless the approved plan has said that it won't reboot.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool IsRebootExpected { get; init; }
-}
+public sealed record ScheduledNode(NodeName Node, DateTimeOffset StartBy, bool IsFirst);
 
 /// <summary>How long steps may take, in seconds.</summary>
 public sealed record StepLimits

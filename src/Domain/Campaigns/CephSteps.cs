@@ -15,7 +15,8 @@ internal static class CephSteps
     {
         var isInPlaceOfNode = campaign.Order!.Reboot is RebootPolicy.Never
             ? campaign.Order.RestartCeph
-            : campaign.Order.Reboot is RebootPolicy.IfNeeded && seen.NeedsOnlyCeph;
+            : campaign.Order.Reboot is RebootPolicy.IfNeeded
+                && (seen.NeedsOnlyCeph || NewerVersions.ForbidsReboot(campaign.Order, seen.Node));
         return isInPlaceOfNode && seen is { Sees.Ceph: not null, OldCephDaemons: [_, ..] } && KnowsDaemons(campaign, picture);
     }
 

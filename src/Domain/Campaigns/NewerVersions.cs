@@ -34,7 +34,7 @@ public static class NewerVersions
         }
 
         var showedReboot = order.Reboot is not RebootPolicy.IfNeeded || before.Any(NeedsReboot)
-            || order.Scheduled?.Any(one => one.Node == node && one.IsRebootExpected) is true;
+            || (order.Scheduled is not null && !ForbidsReboot(order, node));
         return !showedReboot && after.FirstOrDefault(NeedsReboot) is { } package ? Describe($"need a reboot for {package}") : null;
 
         bool NeedsReboot(string name) => RestartForecast.ReasonOf(name, seen) is not null;
@@ -43,9 +43,7 @@ public static class NewerVersions
     }
 
     /// <summary>True when a node's approved plan expected no reboot. It is updated all the same, but not rebooted.</summary>
-    internal static bool ForbidsReboot(CampaignOrder order, NodeName node) =>
-        order is { AcceptNewerVersions: true, Plans: not null, Reboot: RebootPolicy.IfNeeded }
-        && order.Scheduled?.Any(one => one.Node == node && !one.IsRebootExpected) is true;
+    internal static bool ForbidsReboot(CampaignOrder order, NodeName node) => order.WithoutReboot?.Contains(node) is true;
 
     private static string[] ListNames(PatchFindings found) => [.. found.Packages.Select(package => package.Name)];
 

@@ -13,6 +13,9 @@ namespace NannyOrleans.Domain.Schedules;
 /// <summary>Turns a run into a batch or campaigns, and their results into those of its targets.</summary>
 public static class RunWork
 {
+    /// <summary>The reason of a node that was updated, but left without the reboot that it needs.</summary>
+    internal const string RebootNotApproved = "not-approved";
+
     /// <summary>The batch of a run's present dry runs or work.</summary>
     public static BatchState Batch(ScheduleRun run, DateTimeOffset now) => new()
     {
@@ -46,22 +49,21 @@ public static class RunWork
             plans = hosts.ToDictionary(host => host.Via.Node, host => host.Plan!.Value);
         }
 
+        var coversDowntime = order is { AcceptNewerVersions: true, Reboot: RebootPolicy.IfNeeded };
+        NodeName[] withoutReboot =
+            [.. hosts.Where(host => coversDowntime && host.RebootOutlook is RestartOutlook.None).Select(host => host.Via.Node)];
         var scheduled = order with
         {
             ApprovedBy = run.AnsweredBy,
             Nodes = order.Nodes?.Where(nodes.Contains).ToArray(),
             WindowEnd = hosts.Min(host => host.StartBy!.Value.AddSeconds(host.Takes.LongSeconds)), // earlier where a freeze begins
-            Scheduled = [.. hosts.Select(Schedule)],
+            Scheduled = [.. hosts.Select(host => new ScheduledNode(host.Via.Node, host.StartBy!.Value, host.IsFirst))],
+            WithoutReboot = withoutReboot is [] ? null : withoutReboot,
             Plans = plans,
             ExploitedOnly = order.ExploitedOnly || run.Schedule.IsExploitedOnly,
             RestartsNoService = order.RestartsNoService || RestartsNoService(run.Schedule),
         };
         return ExploitedFixes.Limit(scheduled, hosts);
-
-        static ScheduledNode Schedule(RunTarget host) => new(host.Via.Node, host.StartBy!.Value, host.IsFirst)
-        {
-            IsRebootExpected = host.RebootOutlook is not RestartOutlook.None,
-        };
     }
 
     /// <summary>Shows how far the targets of a running batch are.</summary>
@@ -134,6 +136,8 @@ public static class RunWork
             null => host.Skip(new("left-out", "This node is not among the schedule's nodes (option nodes).")),
             { Step: NodeStep.Done, Rebooted: true } node =>
                 host with { Status = TargetStatus.Succeeded, Reason = null, WasRebooted = true, Reboot = DescribeReboot(node) },
+            { Step: NodeStep.Done, Note: { } note } when NewerVersions.ForbidsReboot(campaign.Order!, host.Via.Node) =>
+                host with { Status = TargetStatus.Succeeded, Reason = new(RebootNotApproved, note) },
             { Step: NodeStep.Done } => host with { Status = TargetStatus.Succeeded, Reason = null },
             { Step: NodeStep.Skipped, Note: { } note } => host.Skip(new(JobCode.TooLate, note)),
             { Step: NodeStep.Failed, Note: { } note } when !stopped.Message.StartsWith(note, StringComparison.Ordinal) =>

@@ -36,9 +36,20 @@ public sealed record ScheduleBook
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, bool>? Answers { get; init; }
 
-    /// <summary>True when one of a cluster's schedules removes bad new kernels, which allows that for every update of its nodes.</summary>
-    public bool RemovesBadKernelsIn(ClusterId cluster) => Schedules.Any(
-        schedule => schedule.Campaign?.RemoveBadKernels is true && (schedule.Clusters is [] || schedule.Clusters.Contains(cluster)));
+    /// <summary>
+    /// True when every update of a cluster's nodes may remove a bad new kernel: a repeating schedule for all of them does so, and none
+    /// has it turned off.
+    /// </summary>
+    public bool RemovesBadKernelsIn(ClusterId cluster)
+    {
+        var repeating = Schedules
+            .Where(schedule => schedule.Campaign is not null && OneTime.Parse(schedule.When) is null)
+            .Where(schedule => schedule.Clusters is [] || schedule.Clusters.Contains(cluster))
+            .ToArray();
+        var ofAllNodes = repeating.Where(schedule => schedule.Campaign!.Nodes is null && schedule.Filter is null && schedule.Groups is []);
+        return ofAllNodes.Any(schedule => schedule.Campaign!.RemoveBadKernels)
+            && repeating.All(schedule => ScheduleSwitch.RemoveBadKernels.Read(schedule) is not false);
+    }
 
     /// <summary>Adds or replaces several schedules, or refuses all of them.</summary>
     public Outcome<ScheduleBook> WithAll(IEnumerable<Schedule> schedules)

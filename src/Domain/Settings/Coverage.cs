@@ -291,8 +291,8 @@ public sealed class Coverage
         if (KeepingBadKernels.Count > 0)
         {
             var allows = KeepingBadKernels.Select(schedule =>
-                $"The schedule {schedule.Name}, and any other update of its nodes, removes and holds a kernel that it has just added, "
-                + "if that can't be configured or fails its trial boot. It never removes the running kernel.");
+                $"The schedule {schedule.Name} removes and holds a kernel that it has just added, if that can't be configured or fails its "
+                + "trial boot. It never removes the running kernel. If it covers a whole cluster, your own updates there do the same.");
             yield return new(OfferNames.BadKernels, "Remove bad new kernels", "all nodes (removal of bad kernels)", [.. allows]);
         }
 

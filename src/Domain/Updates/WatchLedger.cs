@@ -199,7 +199,7 @@ public static class WatchLedger
                 Problem = Bounded(work.Failure?.Message),
                 IsRepairDue = isRepairDue,
                 IsStillServing = failing.AreOnlyReloads(),
-                IsCleared = work.Evidence?.IsCleared() is true || (work.IsOfHost && WasRevertedInVain(work)),
+                IsCleared = work.Evidence?.IsCleared() is true || (work.DebianSecurity && WasRevertedInVain(work)),
             };
         }
 

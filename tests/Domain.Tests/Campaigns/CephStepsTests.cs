@@ -128,11 +128,14 @@ public sealed class CephStepsTests
     }
 
     [Theory]
-    [InlineData(RebootPolicy.IfNeeded, false)]
-    [InlineData(RebootPolicy.Never, true)]
-    public void A_host_with_a_second_reason_restarts_only_its_daemons_where_that_is_asked_for(RebootPolicy reboot, bool onlyCeph)
+    [InlineData(RebootPolicy.IfNeeded, true, false)]
+    [InlineData(RebootPolicy.IfNeeded, false, true)]
+    [InlineData(RebootPolicy.Never, true, true)]
+    public void A_host_with_a_second_reason_restarts_only_its_daemons_where_that_is_asked_for(
+        RebootPolicy reboot, bool isApproved, bool onlyCeph)
     {
-        var campaign = At(NodeStep.Assess) with { Order = Order with { Reboot = reboot, RestartCeph = true } };
+        var order = Order with { Reboot = reboot, RestartCeph = true, WithoutReboot = isApproved ? null : [Some.Pve1] };
+        var campaign = At(NodeStep.Assess) with { Order = order };
         var picture = WithOldCode(Some.Noon, Daemons).With("pve1", node => node with { NeedsOnlyCeph = false });
 
         var node = Look(campaign, picture).Current!;

@@ -1,6 +1,5 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Tests.Campaigns.Exploring;
-using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Tests.Campaigns;
@@ -37,15 +36,11 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
 
     private static readonly Model BadUpdate = new(2) { Faults = 0, Device = 1, Guest = true, BringsBadKernel = true };
 
-    // Only the first node's plan has shown a reboot. The window never ends.
+    // Its window never ends.
     private static readonly CampaignOrder Scheduled = Plain with
     {
         WindowEnd = DateTimeOffset.MaxValue,
-        Scheduled =
-        [
-            .. Enumerable.Range(0, 3)
-                .Select(node => new ScheduledNode(Model.Name(node), DateTimeOffset.MaxValue, false) { IsRebootExpected = node is 0 }),
-        ],
+        Scheduled = [.. Enumerable.Range(0, 3).Select(node => new ScheduledNode(Model.Name(node), DateTimeOffset.MaxValue, false))],
     };
 
     public static TheoryData<string> Names => [.. Clusters.Keys];
@@ -114,7 +109,7 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
         {
             Faults = 0,
             MayExceedApproval = true,
-            Order = Scheduled with { AcceptNewerVersions = true, Plans = new Dictionary<NodeName, JobId>() },
+            Order = Scheduled with { AcceptNewerVersions = true, WithoutReboot = [Model.Name(1), Model.Name(2)] },
         },
         ["three nodes"] = new(3) { Faults = 1 },
         ["two nodes of which one is enough"] = new(2) { Faults = 0, TwoNode = true, Guest = true, Answers = true },

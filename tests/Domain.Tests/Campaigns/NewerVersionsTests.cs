@@ -24,6 +24,20 @@ public sealed class NewerVersionsTests
         Assert.Equal(excess is null ? null : $"The update of pve1 would now {excess}, which the approved plan didn't show.", found);
     }
 
+    [Fact]
+    public void A_new_end_of_the_window_does_not_approve_a_reboot()
+    {
+        var update = new NodeUpdate(NodeStep.Assess, new(PatchMode.Apply, "admin") { WithoutReboot = [Some.Pve1], Scheduled = [] });
+        update.Change(node => node with { RebootRequired = true });
+        var paused = CampaignMachine.Pause(update.Campaign, "admin", update.Now).Value!;
+        update.Campaign = CampaignMachine.Resume(paused, "admin", update.Now.AddHours(4), update.Now).Value!;
+
+        update.Look();
+
+        Assert.Equal((NodeStep.Settle, string.Empty), (update.Node.Step, update.Asked));
+        Assert.Contains("was not rebooted", update.Node.Note);
+    }
+
     private static PatchFindings List(string packages, string removed) => new(
         PatchMode.DryRun, [.. packages.Split(' ').Select(name => new PackageChange(name, null, "2", false, null))], [], [],
         removed.Split(' ', StringSplitOptions.RemoveEmptyEntries), [], false, [], null);

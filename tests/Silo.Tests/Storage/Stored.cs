@@ -497,6 +497,7 @@ internal static partial class Stored
                 RemoveKernel = "7.0.14-1-pve",
                 DebianSecurity = true,
                 AcceptNewerVersions = true,
+                WithoutReboot = [NodeName.Parse("pve1")],
                 AcceptWarnings = ["OSD_NEARFULL"],
                 SecurityOnly = true,
                 WindowEnd = Noon.AddHours(6),

@@ -173,7 +173,7 @@ internal static class Laws
     {
         var order = world.Model.Order;
         var current = world.Campaign.Current!.Node;
-        var isUnapproved = order.AcceptNewerVersions && order.Scheduled!.Any(slot => slot.Node == current && !slot.IsRebootExpected);
+        var isUnapproved = order.WithoutReboot?.Contains(current) is true;
         if ((order.DebianSecurity || isUnapproved) && work.Kind is not NodeWork.PatchNode)
         {
             throw new BrokenLaw($"{work.Kind} is asked for, although nobody has agreed to downtime on {current}.");
