@@ -162,7 +162,7 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
         }
 
         boots += job is RebootHost ? 1 : 0;
-        needsReboot = job is not RebootHost && (needsReboot || (job is PatchHost && pending.ContainsKey("kernel")));
+        needsReboot = job is not RebootHost && (needsReboot || (job is PatchHost && pending.Keys.Any(IsKernel)));
         fleet.Done.Enqueue(work with { Ended = fleet.Now });
         var evidence = fleet.Probes(work.Name, job);
         if (pending.TryGetValue(ReleaseItem, out var release) && evidence is not { RolledBack: true })
@@ -188,9 +188,11 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
 
     // The same rule as in apt-debian-fixes.sh, which its own tests run with apt.
     private Dictionary<string, int> SelectDebianFixes(PatchHost job) => Pending(job)
-        .Where(fix => fix.Key is not "kernel")
+        .Where(fix => !IsKernel(fix.Key))
         .Where(fix => job.FixesSeenBefore is not { } limit || IsNoLater(fixesSeen.GetOrAdd(fix, job.Id), limit))
         .ToDictionary();
+
+    private static bool IsKernel(string package) => package is "kernel" || package.StartsWith("proxmox-kernel-", StringComparison.Ordinal);
 
     // A played job takes no time, so the ids of one night may only differ in their random part.
     private static bool IsNoLater(JobId one, JobId other) => string.CompareOrdinal(one.Value[..10], other.Value[..10]) <= 0;
@@ -211,7 +213,7 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
         removed = Array.Empty<string>(),
         failed = Array.Empty<string>(),
         sources_seen = Array.Empty<string>(),
-        reboot_required = pending.ContainsKey("kernel"),
+        reboot_required = pending.Keys.Any(IsKernel),
         release = pending.TryGetValue(ReleaseItem, out var next) ? new { from = $"{next - 1}", to = $"{next}" } : null,
     });
 }

@@ -42,7 +42,7 @@ public static class NewerVersions
         string Describe(string effect) => $"The update of {node} would now {effect}, which the approved plan didn't show.";
     }
 
-    /// <summary>True when a node's approved plan expected no reboot. It is updated all the same, but not rebooted.</summary>
+    /// <summary>True when a node's approved plan expected no reboot. It is still updated, but not rebooted.</summary>
     internal static bool ForbidsReboot(CampaignOrder order, NodeName node) => order.WithoutReboot?.Contains(node) is true;
 
     private static string[] ListNames(PatchFindings found) => [.. found.Packages.Select(package => package.Name)];

@@ -103,10 +103,10 @@ public sealed class SingleNodeWeekTests
 
     private async Task ApproveReboot()
     {
-        lab.Publish("kernel");
+        lab.Publish("proxmox-kernel-6.17.9-1-pve-signed");
         await lab.SetClockTo(At(4, 9));
         var request = await AwaitEmail();
-        Assert.Matches("Approval needed: Update and (possibly )?reboot pve1 on Saturday .* at 03:00", request.Subject);
+        Assert.Matches("Approval needed: Update and reboot pve1 on Saturday .* at 03:00", request.Subject);
         Assert.Matches(@"8 guests are down for about \d+ minutes", request.TextBody);
 
         await Follow(request, "Review the plan", "plan-email");
