@@ -431,11 +431,19 @@ read_password() {
 # Steps that must not be repeated leave a file beside the server's settings.
 marks() { inside 'cd /etc/nannyorleans; echo setup-*'; }
 mark() { inside ": >/etc/nannyorleans/setup-$1"; }
+restored_mark() { echo "restored-$(sha256sum <"${set[restore]}/backup.json" | cut -c 1-16)"; }
 
 # An existing server's data is never replaced: only a container that this script has made for the restore gets the backup.
 begin_restore() {
     inside 'mkdir -p /etc/nannyorleans'
-    [[ $(marks) != *setup-restoring* ]] || return 0
+    local steps
+    steps=$(marks)
+    if [[ $steps == *setup-restored* && $steps != *"setup-$(restored_mark)"* ]]; then
+        is_begun=''
+        fail "Container $id already has the data of an earlier restore. Nothing was changed.
+Copy this backup into it, and run there: nanny-api restore DIRECTORY --replace" 2
+    fi
+    [[ $steps != *setup-restoring* ]] || return 0
     if [[ $(inside 'ls /var/lib/nannyorleans 2>/dev/null || true') == *.pem* ]]; then
         is_begun=''
         fail "Container $id has a server already. Copy the backup into it, and run there: nanny-api restore DIRECTORY --replace" 2
@@ -457,7 +465,7 @@ restore_backup() {
 If it is from a newer release, run that release's installer command with --copy-from and --restore."
     mark protected
     mark connected
-    mark restored
+    mark "$(restored_mark)"
 }
 
 # It is done once: a protection that a person has set, changed or removed since stays so.

@@ -318,6 +318,9 @@ public sealed class SetupScriptTests : IDisposable
 
         await Ends(0, "--restore backup");
         Assert.DoesNotContain("nanny-api restore", Calls);
+
+        Put("backup/backup.json", """{"made_at":"another day"}""");
+        Assert.Contains("nanny-api restore DIRECTORY --replace", await Ends(2, "--restore backup"));
     }
 
     [Fact]
