@@ -7,18 +7,10 @@ namespace NannyOrleans.Silo.Backups;
 /// <summary>Puts a backup where a server will find it. It overwrites nothing, and a failure leaves the data as it was.</summary>
 internal static class BackupReading
 {
-    /// <summary>Checks what can be checked while the server is still running, and changes nothing.</summary>
-    /// <exception cref="CannotStartException">The backup can't be restored here.</exception>
-    public static async Task<BackupContents> Check(SiloOptions options, string directory)
-    {
-        var contents = BackupContents.Read(directory, BackupContents.StoreOf(options));
-        if (options.OnPostgres)
-        {
-            await PostgresDump.CheckEmpty(options);
-        }
-
-        return contents;
-    }
+    /// <summary>Verifies a backup, and changes nothing. The server may be running.</summary>
+    /// <exception cref="CannotStartException">The backup is incomplete, or doesn't fit this server.</exception>
+    public static BackupContents Check(SiloOptions options, string directory) =>
+        BackupContents.Read(directory, BackupContents.StoreOf(options));
 
     /// <summary>Puts it there.</summary>
     /// <param name="options">The server's settings.</param>
@@ -28,7 +20,12 @@ internal static class BackupReading
     /// <exception cref="CannotStartException">It is no whole backup, or there is something already.</exception>
     public static async Task<string> Restore(SiloOptions options, string directory, bool replaces = false)
     {
-        var contents = await Check(options, directory);
+        var contents = Check(options, directory);
+        if (options.OnPostgres)
+        {
+            await PostgresDump.CheckEmpty(options);
+        }
+
         options.MakeDataDirectory();
         var restored = new RestoredBackup(contents.MadeAt, TimeProvider.System.GetUtcNow());
         var keys = contents.SmallFiles();

@@ -40,7 +40,7 @@ public static class BackupVerbs
             var directory = Path.GetFullPath(named);
             if (switches.Contains(Check))
             {
-                var contents = await BackupReading.Check(options, directory);
+                var contents = BackupReading.Check(options, directory);
                 await Console.Out.WriteLineAsync($"The backup of {contents.MadeAt:u} is complete. Nothing was restored.");
                 return;
             }

@@ -39,6 +39,7 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
             Assert.All(Directory.GetFiles(Saved), file => Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file)));
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(Saved));
             await Ends(1, "is there already", "backup", data, before);
+            await Run(0, data, before, "restore", Saved, "--check");
             await Ends(1, store is BackupContents.Postgres ? "There are tables in" : "another server uses it already", "restore", data, before);
         }
 
