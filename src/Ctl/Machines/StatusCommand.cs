@@ -140,8 +140,12 @@ internal static class StatusCommand
         }
 
         Some("Rolling update: ", [.. campaigns.Select(ProgressOf)]);
-        Some("Running: ",
-            [.. tasks.GroupBy(task => task.Title).Select(kind => $"{kind.Key} on {Sentences.Some([.. kind.Select(task => task.Name)])}")]);
+        var byWaiting = tasks.ToLookup(task => task.View.Status is "pending");
+        Some("Running: ", Describe(byWaiting[false]));
+        Some("Waiting: ", Describe(byWaiting[true]));
+
+        static string[] Describe(IEnumerable<TaskSeen> alike) =>
+            [.. alike.GroupBy(task => task.Title).Select(kind => $"{kind.Key} on {Sentences.Some([.. kind.Select(task => task.Name)])}")];
 
         void Some(string title, IReadOnlyList<string> names)
         {

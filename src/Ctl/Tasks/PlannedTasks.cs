@@ -66,6 +66,37 @@ internal static class PlannedTasks
 
     public static async Task<bool> IsPlanned(Invocation call, string id) => (await Ids(call)).Contains(id);
 
+    /// <summary>Shows or cancels one whose start time has passed, and whose tasks have ids of their own. Null for any other id.</summary>
+    public static async Task<int?> TryShowStarted(Invocation call, string id, bool cancel)
+    {
+        var path = $"{Path}/{Uri.EscapeDataString(id)}";
+        Answer<BatchView> batch;
+        try
+        {
+            batch = await call.Get<BatchView>(path);
+        }
+        catch (CtlFailure failure) when (failure.IsNotFound)
+        {
+            return null;
+        }
+
+        // The batch of a single request has the id of its task.
+        if (batch.Value.StartAt is null)
+        {
+            return null;
+        }
+
+        batch = cancel ? await call.Post<BatchView>($"{path}/cancel") : batch;
+        var listing = Listing.For(call.Parsed);
+        if (!listing.Write(batch))
+        {
+            listing.Write(Columns, [batch.As<PlannedBatch>()], null);
+            listing.Say(cancel ? "What has not ended is cancelled." : "Its start time has passed. To list its tasks: nannyctl task");
+        }
+
+        return ExitCodes.Done;
+    }
+
     /// <summary>Shows or cancels one.</summary>
     public static async Task<int> One(Invocation call, string id, bool cancel)
     {

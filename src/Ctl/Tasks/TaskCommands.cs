@@ -100,9 +100,13 @@ internal static class TaskCommands
             if (parsed.GetValue(id) is { } typed)
             {
                 var meant = await WholeId(call, typed);
-                return await PlannedTasks.IsPlanned(call, meant)
-                    ? await PlannedTasks.One(call, meant, parsed.GetValue(cancel))
-                    : await One(server, parsed, meant, parsed.GetValue(follow), parsed.GetValue(cancel), cancellation);
+                if (await PlannedTasks.IsPlanned(call, meant))
+                {
+                    return await PlannedTasks.One(call, meant, parsed.GetValue(cancel));
+                }
+
+                return await PlannedTasks.TryShowStarted(call, meant, parsed.GetValue(cancel))
+                    ?? await One(server, parsed, meant, parsed.GetValue(follow), parsed.GetValue(cancel), cancellation);
             }
 
             if (parsed.GetValue(cancel) || (parsed.GetValue(follow) && !parsed.GetValue(last)))
@@ -206,7 +210,9 @@ internal static class TaskCommands
 
         var since = Times.ForServer(made > DateTimeOffset.UnixEpoch.AddDays(1) ? made.AddSeconds(-5) : made);
         var tasks = await List(call.Server, $"per_page={MostOfAPage}&sort=created_at&since={since}", call.Cancellation);
-        return ShortIds.Find(typed, tasks.Select(task => task.Id!).Concat(await PlannedTasks.Ids(call)), "task");
+        string[] ids = [.. tasks.Select(task => task.Id!), .. await PlannedTasks.Ids(call)];
+        var isOfTask = ids.Any(id => id.StartsWith(typed, StringComparison.OrdinalIgnoreCase));
+        return ShortIds.Find(typed, isOfTask ? ids : tasks.Select(task => task.View.Batch).OfType<string>().Distinct(), "task");
     }
 
     private static async Task<int> One(
