@@ -59,7 +59,7 @@ public sealed class GuestRebootTests(GuestLab lab)
 
             var late = await End(await Ask(waitSeconds: 0));
             Assert.True((string?)late["status"] is "failed", late.ToJsonString());
-            Assert.Equal("container is locked (snapshot)", (string?)late["failure"]!["message"]);
+            Assert.StartsWith("container is locked (snapshot), but no task", (string?)late["failure"]!["message"]);
         }
         finally
         {

@@ -54,7 +54,7 @@ public sealed class GuestStateTests(GuestLab lab)
         {
             var late = await Ends(new() { ["agent_id"] = $"lxc-{Guest}", ["mode"] = "apply", ["wait_seconds"] = 1 });
             Assert.True((string?)late["status"] is "failed", late.ToJsonString());
-            Assert.Equal("container is locked (backup)", (string?)late["failure"]!["message"]);
+            Assert.StartsWith("container is locked (backup), but no task", (string?)late["failure"]!["message"]);
             Assert.Null(late["started_at"]);
             Assert.Equal(LabCluster.Old, await lab.Lab.Versions(Guest));
 

@@ -63,6 +63,7 @@ internal sealed partial class PatchPreparation(
         // From the first attempt: a job may have waited for hours behind another on its container.
         var began = clock.GetTimestamp();
         var said = string.Empty;
+        StaleLock? staleLock = null;
         for (var failures = 1; ; failures++)
         {
             wanted.ThrowIfCancellationRequested();
@@ -99,10 +100,11 @@ internal sealed partial class PatchPreparation(
                     return refusal is null ? (null, script) : (refusal, null);
                 }
 
-                if (clock.GetElapsedTime(began)
-                    >= TimeSpan.FromSeconds(job is PatchVm vm ? vm.WaitSeconds : ((PatchGuest)job).WaitSeconds))
+                staleLock ??= new(host, vmid, clock);
+                var limit = TimeSpan.FromSeconds(job is PatchVm vm ? vm.WaitSeconds : ((PatchGuest)job).WaitSeconds);
+                if (clock.GetElapsedTime(began) >= limit || staleLock.IsCertain(file))
                 {
-                    return (busy, null);
+                    return (staleLock.Explain(busy, file?.Type), null);
                 }
 
                 if (busy.Text != said)

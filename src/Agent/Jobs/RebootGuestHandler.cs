@@ -69,6 +69,7 @@ internal sealed partial class RebootGuestHandler(Host host, NodeName? node, Boun
         using var wanted = CancellationTokenSource.CreateLinkedTokenSource(stopping, progress.Cancelled);
         var backupServers = new ContainerBackupServers(host, Probe, clock);
         var (began, said) = (clock.GetTimestamp(), string.Empty);
+        var staleLock = new StaleLock(host, job.Vmid, clock);
         try
         {
             while (true)
@@ -95,9 +96,9 @@ internal sealed partial class RebootGuestHandler(Host host, NodeName? node, Boun
                     return refusal is not null ? Refused(refusal) : new(null, (file!.Type, process!.First!));
                 }
 
-                if (clock.GetElapsedTime(began) >= TimeSpan.FromSeconds(job.WaitSeconds))
+                if (clock.GetElapsedTime(began) >= TimeSpan.FromSeconds(job.WaitSeconds) || staleLock.IsCertain(file))
                 {
-                    return Refused(busy);
+                    return Refused(staleLock.Explain(busy, type));
                 }
 
                 if (busy.Text != said)

@@ -255,11 +255,13 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 return entry.IsCancelled || (await guest.Placement()).Conf?.Lock is null;
             },
             limit);
-        var refusal = (await guest.Placement()).Conf switch
+        var placement = await guest.Placement();
+        var staleLock = new StaleLock(guest.Node.Host, guest.Vmid, guest.Node.Clock);
+        var refusal = placement.Conf switch
         {
             _ when progress.Cancelled.IsCancellationRequested => new SeenEnd(JobOutcome.Cancelled, "cancelled before it was started"),
             null => SeenEnd.Of(new(JobCode.NotOnNode, $"guest {guest.Vmid} is not on this host")),
-            { Lock: { } held } => SeenEnd.Of(new(JobCode.Locked, $"the guest is locked ({held})")),
+            { Lock: { } held } => SeenEnd.Of(staleLock.Explain(new(JobCode.Locked, $"the guest is locked ({held})"), placement.Type)),
             _ => null,
         };
         if (refusal is not null)

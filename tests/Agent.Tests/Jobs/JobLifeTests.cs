@@ -156,7 +156,8 @@ public sealed class JobLifeTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("lock: backup\n", "container is locked (backup)")]
+    [InlineData(
+        "lock: backup\n", "container is locked (backup), but no task is running on it. If the lock is left over, run: pct unlock 100")]
     [InlineData("template: 1\n", "container is a template")]
     [InlineData(null, "container 100 is not on this host")]
     public async Task A_container_that_must_not_be_patched_is_not(string? conf, string detail)

@@ -99,7 +99,8 @@ public sealed class OtherKindsTests : IAsyncLifetime
         await server.NextInventory();
         await server.Send(new RebootGuest(Id(1), 600, new Vmid(100)));
         var report = await server.NextEnd("the refusal");
-        Assert.Equal((JobOutcome.Failed, "container is locked (backup)"), (report.Outcome, report.Detail));
+        Assert.Equal((JobOutcome.Failed, JobCode.Locked), (report.Outcome, report.Code));
+        Assert.StartsWith("container is locked (backup)", report.Detail, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -112,7 +112,7 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
     [Theory]
     [InlineData("template: 1\n", "", "VM is a template")]
     [InlineData("ostype: win11\n", "", "VM runs Windows (ostype win11), which is not updated from outside")]
-    [InlineData("lock: backup\n", "", "VM is locked (backup)")]
+    [InlineData("lock: backup\n", "", "VM is locked (backup), but no task is running on it. If the lock is left over, run: qm unlock 201")]
     [InlineData("ostype: l26\n", "VM 201 is not running", "the VM is not running")]
     [InlineData("ostype: l26\n", "QEMU guest agent is not running", "the QEMU guest agent is not running in the VM; install and start qemu-guest-agent there")]
     public async Task A_VM_that_cannot_be_patched_is_not(string conf, string error, string detail)

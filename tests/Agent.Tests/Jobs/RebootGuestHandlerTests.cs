@@ -13,6 +13,8 @@ namespace NannyOrleans.Agent.Tests.Jobs;
 /// <summary>Two processes stand for a guest's first one before and after.</summary>
 public sealed class RebootGuestHandlerTests : IDisposable
 {
+    private const string LeftOver = ", but no task is running on it. If the lock is left over, run: pct unlock 100";
+
     private readonly LabHost host = new();
     private readonly RunningVm before = new(200);
     private readonly RunningVm after = new(200);
@@ -58,8 +60,8 @@ public sealed class RebootGuestHandlerTests : IDisposable
     [Theory]
     [InlineData(101, "", "not-on-node", "guest 101 is not on this host")]
     [InlineData(100, "template: 1\n", "template", "container is a template")]
-    [InlineData(100, "lock: backup\n", "locked", "container is locked (backup)")]
-    [InlineData(100, "lock: \u001b[2Jx\n", "locked", "container is locked (\uFFFD[2Jx)")]
+    [InlineData(100, "lock: backup\n", "locked", "container is locked (backup)" + LeftOver)]
+    [InlineData(100, "lock: \u001b[2Jx\n", "locked", "container is locked (\uFFFD[2Jx)" + LeftOver)]
     public async Task What_may_not_be_restarted_is_left_alone(int vmid, string conf, string code, string detail)
     {
         host.Container(100, conf);
@@ -102,9 +104,27 @@ public sealed class RebootGuestHandlerTests : IDisposable
         host.Container(100, "lock: backup\n");
         clock.Hurried = true;
         var end = await Run(Job(100) with { WaitSeconds = 60 });
-        Assert.Equal((JobOutcome.Failed, "container is locked (backup)"), (end.Outcome, end.Detail));
+        Assert.Equal((JobOutcome.Failed, "container is locked (backup)" + LeftOver), (end.Outcome, end.Detail));
         Assert.Equal(["container is locked (backup)"], waitedFor);
         Assert.Equal(0, host.Calls("pct"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_lock_without_a_task_is_not_waited_out_and_the_remedy_is_named(bool hasTask)
+    {
+        host.Container(100, "lock: snapshot-delete\n");
+        Assert.True(ProcessStat.TryParse(await File.ReadAllTextAsync("/proc/self/stat"), out var self));
+        var task = $"UPID:pve1:{Environment.ProcessId:X8}:{self.StartTime:X8}:67000000:vzdelsnapshot:{(hasTask ? 100 : 101)}:root@pam: 0\n";
+        host.Write("var/log/pve/tasks/active", task);
+        clock.Hurried = true;
+        var began = clock.GetTimestamp();
+
+        var end = await Run(Job(100) with { WaitSeconds = 900 });
+
+        Assert.Equal($"container is locked (snapshot-delete){(hasTask ? null : LeftOver)}", end.Detail);
+        Assert.Equal(hasTask, clock.GetElapsedTime(began) >= TimeSpan.FromSeconds(900));
     }
 
     [Fact]

@@ -79,7 +79,7 @@ public sealed class StartByTests : IAsyncLifetime
     [InlineData("reboot-guest")]
     public async Task A_job_that_waits_for_a_lock_does_so_no_longer_than_it_may_begin(string kind)
     {
-        host.Container(100, "lock: backup\n");
+        host.Container(100, "lock: migrate\n");
         var jobs = Runtime();
         jobs.Resume(stopping.Token);
         clock.Hurried = true;
