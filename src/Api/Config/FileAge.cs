@@ -11,59 +11,51 @@ internal sealed class FileAge
     /// <summary>Every setting that the first files lacked. <c>FileAgeTests</c> fails until a new one is listed here.</summary>
     public static readonly LaterSetting[] LaterSettings =
     [
-        new(FileForm.Version2, "protections", "keep_backups"),
-        new(FileForm.Version2, "guest_settings", "ask_registries"),
-        new(FileForm.Version2, "schedules", "options.accept_warnings"),
-        new(FileForm.Version2, "schedules", "options.ask_repositories"),
-        new(FileForm.Version2, "schedules", "options.old_code"),
-        new(FileForm.Version2, "schedules", "options.pause_ha"),
-        new(FileForm.Version2, "schedules", "options.protection.keep_backups"),
-        new(FileForm.Version2, "schedules", "options.remove_snapshots"),
-        new(FileForm.Version2, "schedules", "options.restart_ceph"),
+        new(2, "protections", "keep_backups"),
+        new(2, "guest_settings", "ask_registries"),
+        new(2, "schedules", "options.accept_warnings"),
+        new(2, "schedules", "options.ask_repositories"),
+        new(2, "schedules", "options.old_code"),
+        new(2, "schedules", "options.pause_ha"),
+        new(2, "schedules", "options.protection.keep_backups"),
+        new(2, "schedules", "options.remove_snapshots"),
+        new(2, "schedules", "options.restart_ceph"),
 
-        new(FileForm.Version2WithPolicies, "update_policies", Path: null),
-        new(FileForm.Version2WithPolicies, "protections", "revert"),
-        new(FileForm.Version2WithPolicies, "guest_settings", "minimum_age_days"),
-        new(FileForm.Version2WithPolicies, "rules", "group_recoveries"),
-        new(FileForm.Version2WithPolicies, "schedules", "options.protection.revert"),
-        new(FileForm.Version2WithPolicies, "schedules", "options.remove_old_kernels"),
+        // Release 6d53e13e added these without raising the version, so a file with version 2 may not know them.
+        new(3, "update_policies", Path: null),
+        new(3, "protections", "revert"),
+        new(3, "guest_settings", "minimum_age_days"),
+        new(3, "rules", "group_recoveries"),
+        new(3, "schedules", "options.protection.revert"),
+        new(3, "schedules", "options.remove_old_kernels"),
+        new(3, "schedules", "options.nightly"),
+        new(3, "schedules", "options.reboot_server"),
 
-        // Release 6d53e13e had these, but refused them in a file or left them out of its exports.
-        new(FileForm.Version3, "schedules", "options.nightly"),
-        new(FileForm.Version3, "schedules", "options.reboot_server"),
-        new(FileForm.Version3, "schedules", "options.remove_old_kernels") { OnlyValue = false },
-
-        new(FileForm.Version4, "protections", "block_bad_versions"),
-        new(FileForm.Version4, "schedules", "options.protection.block_bad_versions"),
-        new(FileForm.Version4, "protections", "isolate"),
-        new(FileForm.Version4, "schedules", "options.protection.isolate"),
-        new(FileForm.Version4, "schedules", "options.remove_bad_kernels"),
-        new(FileForm.Version4, "schedules", "options.remove_kernel"),
-        new(FileForm.Version4, "schedules", "options.debian_security"),
-        new(FileForm.Version4, "schedules", "options.accept_newer_versions"),
+        new(4, "protections", "block_bad_versions"),
+        new(4, "schedules", "options.protection.block_bad_versions"),
+        new(4, "protections", "hold_blacklisted"),
+        new(4, "schedules", "options.protection.hold_blacklisted"),
+        new(4, "protections", "isolate"),
+        new(4, "schedules", "options.protection.isolate"),
+        new(4, "schedules", "options.remove_bad_kernels"),
+        new(4, "schedules", "options.remove_kernel"),
+        new(4, "schedules", "options.debian_security"),
+        new(4, "schedules", "options.accept_newer_versions"),
     ];
 
-    private readonly FileForm form;
+    private readonly JsonObject document;
+    private readonly int version;
     private readonly HashSet<string?> groups;
 
+    // Only the version counts. If the keys that a file names did too, editing one would change what leaving out the others means.
     public FileAge(JsonObject document, int version)
     {
-        var declared = version switch
-        {
-            1 => FileForm.Version1,
-            2 => FileForm.Version2,
-            3 => FileForm.Version3,
-            _ => FileForm.Version4,
-        };
-
-        // Several releases wrote versions 1 and 2, so such a file is as new as the newest setting that it names.
-        var named = LaterSettings.Where(setting => setting.Since < FileForm.Version3 && setting.IsNamedIn(document));
-        form = named.Select(setting => setting.Since).Append(declared).Max();
-        groups = [.. (document["groups"] as JsonArray ?? []).OfType<JsonObject>().Select(group => group["name"]?.ToString().Trim())];
-        var actions = (document["schedules"] as JsonArray ?? []).OfType<JsonObject>().Select(schedule => $"{schedule["action"]}");
-        PredatesNightlySchedule = form < FileForm.Version2WithPolicies
-            && actions.Any(action => action.EndsWith("guests", StringComparison.OrdinalIgnoreCase));
-        PredatesNodeSecurity = form < FileForm.Version4 && actions.Contains("campaign", StringComparer.OrdinalIgnoreCase);
+        this.document = document;
+        this.version = version;
+        groups = [.. ListEntries("groups").Select(group => group["name"]?.ToString().Trim())];
+        var actions = ListEntries("schedules").Select(schedule => $"{schedule["action"]}").ToArray();
+        PredatesNightlySchedule = version < 3 && actions.Any(action => action.EndsWith("guests", StringComparison.OrdinalIgnoreCase));
+        PredatesNodeSecurity = version < 4 && actions.Contains("campaign", StringComparer.OrdinalIgnoreCase);
     }
 
     /// <summary>True for a file that upgrades nodes, but is too old to have the schedule for Debian's fixes.</summary>
@@ -75,6 +67,8 @@ internal sealed class FileAge
     public bool HasGroup(string name) => groups.Contains(name);
 
     public bool Knows(string section) => ListUnknown(section).All(setting => setting.Path is not null);
+
+    public IEnumerable<JsonObject> ListEntries(string section) => (document[section] as JsonArray ?? []).OfType<JsonObject>();
 
     /// <summary>Copies the stored settings that the file could not have known into an entry, and returns their names.</summary>
     /// <param name="section">The entry's section.</param>
@@ -103,17 +97,5 @@ internal sealed class FileAge
     }
 
     private IEnumerable<LaterSetting> ListUnknown(string section) =>
-        LaterSettings.Where(setting => setting.Section == section && setting.Since > form);
-}
-
-/// <summary>The sets of settings that files have had, the oldest first.</summary>
-internal enum FileForm
-{
-    Version1,
-    Version2,
-
-    /// <summary>Release 6d53e13e added settings without raising the version.</summary>
-    Version2WithPolicies,
-    Version3,
-    Version4,
+        LaterSettings.Where(setting => setting.Section == section && setting.Since > version);
 }

@@ -109,14 +109,7 @@ internal sealed class Planning
         // Which things a wrong document lacks is not known.
         if (prune && problems.Count is 0)
         {
-            foreach (var (section, things) in others)
-            {
-                var newer = things.Where(section.IsNewerThanFile).ToArray();
-                leftAlone.AddRange(newer.Select(thing => $"the {section.Kind} {thing.Name}"));
-                leftAlone.AddRange(things.Except(newer).SelectMany(
-                    section.ListKeptFields, (thing, field) => $"{field} of the {section.Kind} {thing.Name}"));
-                Remove(section, [.. things.Except(newer)]);
-            }
+            Prune([.. others]);
         }
         else
         {
@@ -132,6 +125,38 @@ internal sealed class Planning
             await WarnOfGaps();
             WarnOfAge();
         }
+    }
+
+    private void Prune((Section Section, Thing[] Things)[] unnamed)
+    {
+        var keptSchedules = unnamed.Where(other => other.Section is ScheduleSection)
+            .SelectMany(other => other.Things.Where(other.Section.IsNewerThanFile)).Select(schedule => schedule.Name).ToArray();
+        foreach (var (section, things) in unnamed)
+        {
+            var newer = things.Where(section.IsNewerThanFile).ToArray();
+            leftAlone.AddRange(newer.Select(thing => $"the {section.Kind} {thing.Name} ({section.NameLineToChange(thing)})"));
+            var needed = things.Except(newer).Where(thing => keptSchedules is not [] && section.ServesKeptSchedule(thing)).ToArray();
+            if (needed is not [])
+            {
+                var names = Wording.FirstOf([.. needed.Select(thing => thing.Name)], MostLeftAlone);
+                warnings.Add(new(
+                    string.Empty,
+                    $"The schedule {keptSchedules[0]} is kept, so these {section.Name} are kept too: {names}. To remove them, name that "
+                    + $"schedule in the file, or set 'version: {Version}'."));
+            }
+
+            Thing[] removed = [.. things.Except(newer).Except(needed)];
+            leftAlone.AddRange(removed.SelectMany(section.ListKeptFields, (thing, field) => DescribeKept(section, thing, field)));
+            Remove(section, removed);
+        }
+    }
+
+    private static string DescribeKept(Section section, Thing thing, string path)
+    {
+        var names = path.Split('.');
+        var value = names.Aggregate<string, JsonNode?>(thing.Fields, (parent, name) => parent?[name]);
+        var line = $"{names[^1]}: {(JsonNode.DeepEquals(value, JsonValue.Create(true)) ? "false" : "null")}";
+        return $"{path} of the {section.Kind} {thing.Name} (to change it, add '{line}')";
     }
 
     private bool IsReadable(JsonObject document, Section[] sections)
@@ -233,7 +258,7 @@ internal sealed class Planning
         {
             var fields = draft.File.KeepUnknown(
                 section.Name, thing.Fields, entry.Fields, field => shapes.Empty.Contains($"{entry.Path}/{field.Replace('.', '/')}"));
-            leftAlone.AddRange(fields.Select(field => $"{field} of the {section.Kind} {thing.Name}"));
+            leftAlone.AddRange(fields.Select(field => DescribeKept(section, thing, field)));
         }
     }
 
@@ -241,7 +266,7 @@ internal sealed class Planning
     {
         if (leftAlone.Count > 0)
         {
-            var message = $"These settings are newer than the file and are kept: {Wording.FirstOf(leftAlone, MostLeftAlone)}. "
+            var message = $"These settings may be newer than the file and are kept: {Wording.FirstOf(leftAlone, MostLeftAlone)}. "
                 + $"To manage them in the file, export it again. A file with 'version: {Version}' removes those that it leaves out.";
             warnings.Add(new(string.Empty, message));
         }

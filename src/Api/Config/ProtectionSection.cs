@@ -46,6 +46,17 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
         return step.WithDigests(before, after);
     }
 
+    // A file with protections of its own may remove the details of one, but not a guest's snapshots.
+    public override bool ServesKeptSchedule(Thing thing)
+    {
+        if (ProtectionScopes.GroupOf(thing.Key) is { } group && !Draft.File.HasGroup(group))
+        {
+            return false;
+        }
+
+        return thing.Key is ProtectionScopes.Default || Planned.Protections[thing.Key].Saves() || !Draft.File.ListEntries(Name).Any();
+    }
+
     public override Step? Remove(Thing thing, Entry errors)
     {
         var (removed, kept) = SplitPruned<Protection>(thing);

@@ -76,6 +76,16 @@ internal sealed class RuleSection(Draft draft) : Section(draft)
     public override MachineSelection? SelectionOf(string name, Stores stores) =>
         stores.Alerts.Rules.TryGetValue(name, out var rule) ? MachineSelection.Of(rule, stores.Groups.Rules) : null;
 
+    // Unless the file has a rule of its own for the failures of all machines.
+    public override bool ServesKeptSchedule(Thing thing)
+    {
+        var ofFile = Draft.File.ListEntries(Name).Select(entry => Planned.Rules.GetValueOrDefault($"{entry["name"]}".Trim()));
+        return (Planned.Rules[thing.Key].Groups ?? []).All(Draft.File.HasGroup) && !ofFile.Any(ReportsAllFailures);
+
+        static bool ReportsAllFailures(NotificationRule? rule) =>
+            rule is { Digest: null, Groups: null or [], Clusters: null or [] } && rule.Kinds?.Contains(AlertKind.PatchFailed) is not false;
+    }
+
     public override Step? Remove(Thing thing, Entry errors)
     {
         Planned = Planned with { Rules = Planned.Rules.Where(rule => rule.Key != thing.Key).ToDictionary() };

@@ -157,6 +157,8 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
         return isNewer && schedule.Groups.All(Draft.File.HasGroup);
     }
 
+    public override string NameLineToChange(Thing thing) => "to turn it off, list it with 'enabled: false'";
+
     public override Step? Remove(Thing thing, Entry errors)
     {
         var schedule = Planned.Find(thing.Key)!;

@@ -89,6 +89,12 @@ internal abstract class Section(Draft draft)
     /// <summary>True when the file is too old to have such a thing at all, so that pruning leaves it alone.</summary>
     public virtual bool IsNewerThanFile(Thing thing) => !draft.File.Knows(Name);
 
+    /// <summary>Names what the file would need in order to change such a thing.</summary>
+    public virtual string NameLineToChange(Thing thing) => $"to change it, add an entry for it under '{Name}:'";
+
+    /// <summary>True when a schedule that outlasts the pruning would run unprotected or unreported without this thing.</summary>
+    public virtual bool ServesKeptSchedule(Thing thing) => false;
+
     /// <summary>The fields that outlast the pruning of a thing, because the file is too old to know them.</summary>
     public virtual IEnumerable<string> ListKeptFields(Thing thing) => [];
 

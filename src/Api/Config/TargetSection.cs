@@ -99,6 +99,10 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
 
     public override void StandIn(string key) => Planned = With(key, new(string.Empty, new(), null, string.Empty, 0));
 
+    // A rule that names no target sends to all of them.
+    public override bool ServesKeptSchedule(Thing thing) =>
+        Planned.Rules.Values.Any(rule => rule.Targets?.Contains(thing.Key) ?? !Draft.File.ListEntries(Name).Any());
+
     public override Step? Remove(Thing thing, Entry errors)
     {
         if (Planned.Rules.FirstOrDefault(rule => rule.Value.Targets?.Contains(thing.Key) is true).Key is { } user)

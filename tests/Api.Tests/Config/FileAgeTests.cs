@@ -33,12 +33,11 @@ public sealed class FileAgeTests
 
     [Theory]
     [InlineData(1, "{}", "old_code protection.revert remove_old_kernels reboot_server")]
+    [InlineData(1, """{"protections":[{"revert":true}]}""", "old_code protection.revert remove_old_kernels reboot_server")]
     [InlineData(2, "{}", "protection.revert remove_old_kernels reboot_server")]
-    [InlineData(2, """{"update_policies":[]}""", "reboot_server remove_old_kernels")]
-    [InlineData(1, """{"protections":[{"revert":true}]}""", "reboot_server remove_old_kernels")]
-    [InlineData(2, """{"update_policies":[],"schedules":[{"options":{"nightly":true}}]}""", "reboot_server remove_old_kernels")]
+    [InlineData(2, """{"update_policies":[]}""", "protection.revert remove_old_kernels reboot_server")]
     [InlineData(3, """{"schedules":["text",{"options":7}],"groups":7}""", "")]
-    public void A_file_is_as_old_as_its_version_and_the_settings_that_it_names(int version, string document, string expected)
+    public void A_file_is_as_old_as_its_version_whichever_settings_it_names(int version, string document, string expected)
     {
         var kept = new FileAge(Parse(document), version).KeepUnknown("schedules", Parse(Stored), Parse("""{"action":"reboot"}"""));
 
