@@ -126,21 +126,21 @@ public sealed class GuestSettingsTests : IAsyncLifetime
         var nowhere = new Dictionary<Protocol.Ids.NodeName, IReadOnlyList<Protocol.Ids.Vmid>>();
         host.Says = inventory => inventory with { Cluster = inventory.Cluster! with { GuestsByNode = nowhere } };
         await fleet.ConnectHosts();
-        (host.Guests, host.Says) = ([copy], says);
+        (host.Guests, host.Says) = ([copy with { Name = "next" }], says);
         await fleet.ConnectHosts();
-        Assert.Null(await AccessOf("copy"));
+        Assert.Null(await AccessOf("next"));
 
         await Set(to.Id, Commands);
         await Groups.DropSettings(new([successor]));
         Assert.Null((await Groups.All()).GuestSettings);
-        Assert.Null(await AccessOf("copy"));
+        Assert.Null(await AccessOf("next"));
 
         const string Lost = "allow_commands: true -> not set";
         var copied = Assert.Single(await Audit("put-guest-settings"));
         Assert.Equal($"{to.Id} it takes the place of another machine: allow_commands: not set -> true", copied);
         Assert.Equal(
             [
-                $"{from.Id} its guest was deleted: {Lost}", $"{to.Id} its guest was deleted: {Lost}",
+                $"{from.Id} a different guest has its VMID: {Lost}", $"{to.Id} a different guest has its VMID: {Lost}",
                 $"{to.Id} its machine was forgotten or replaced: {Lost}",
             ],
             await Audit("delete-guest-settings"));

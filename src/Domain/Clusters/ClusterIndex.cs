@@ -32,6 +32,9 @@ public sealed record ClusterIndex
     /// <summary>Numbers in the last reports of two nodes, of which it is not known yet whether both have such a guest.</summary>
     public IReadOnlyList<Overlap> Overlaps { get; private init; } = [];
 
+    /// <summary>The VMIDs that the last report has shown to be another guest's, whose settings in other grains must be reset.</summary>
+    public IReadOnlyList<GuestReplacement> Replacements { get; private init; } = [];
+
     private NumberClaims Claims => new(Stored.Disputed ?? [], Overlaps);
 
     /// <summary>Takes an agent that a person approved for one of the nodes. What the one before it said counts as remembered, not as a word of now.</summary>
@@ -61,7 +64,7 @@ public sealed record ClusterIndex
 
     /// <summary>Drops a guest that no node lists any more.</summary>
     public ClusterIndex Without(Vmid vmid) => With(
-        WithoutNotesOf([vmid], Stored),
+        WithoutNotesOf([vmid], Stored) with { Identities = Stored.Identities?.Where(identity => identity.Vmid != vmid).ToArray() },
         Known.ToImmutableDictionary(node => node.Key, node => node.Value with { Inventory = node.Value.Inventory?.Without(vmid) }));
 
     /// <summary>Takes the first host's key.</summary>
@@ -80,7 +83,7 @@ public sealed record ClusterIndex
         var known = Known.GetValueOrDefault(node) ?? NodeKnown.Nothing;
         if (known.Inventory?.ReceivedAt is { } before && before > inventory.ReceivedAt && before <= now + NodeKnown.ClockSkew)
         {
-            return this;
+            return Replacements is [] ? this : this with { Replacements = [] };
         }
 
         var heardAt = Later(known.HeardAt, inventory.ReceivedAt, now);
@@ -103,19 +106,23 @@ public sealed record ClusterIndex
             if (!remembered)
             {
                 claims = claims.Take(stored, all, node, now);
-                var renewed = Renewed(known.Inventory?.Report?.Guests, inventory);
-                renewed.ExceptWith(claims.Disputed.Select(number => number.Vmid)); // the guest of those notes is still there
-                stored = WithoutNotesOf(renewed, stored);
             }
         }
 
-        var index = With(stored, all, claims).HandOverToRestored();
-        if (!remembered)
+        var index = With(stored, all, claims) with { Replacements = [] };
+        if (remembered)
         {
-            index = index.ReleaseDeleted();
+            return index.HandOverToRestored();
         }
 
-        return index.Forget(now);
+        return index.UpdateIdentities(this, now).HandOverToRestored().ReleaseDeleted().Forget(now);
+    }
+
+    /// <summary>Tells the owner in a guest's notes that it may be a different one.</summary>
+    public ClusterIndex NoteDoubt(Vmid vmid)
+    {
+        var note = Note(vmid);
+        return With(note with { Annotation = Annotation.Join(note.Annotation, new() { Notes = GuestReplacement.Doubt }) });
     }
 
     /// <summary>Takes a node's newest sample.</summary>
@@ -312,8 +319,15 @@ public sealed record ClusterIndex
         {
             if (Find(old.ReplacedBy!.Value) is { Fate: not GuestFate.Deleted })
             {
-                index = index.With(old with { AwaitsSuccessor = false });
-                index = old.Annotation is null ? index : index.Inherit(old.ReplacedBy, null, old.Annotation, isMachine: false);
+                // The VMID may once have been this very guest's, and then still has the note of that time.
+                var copy = index.Note(old.ReplacedBy.Value);
+                if (copy.ReplacedBy == old.Vmid)
+                {
+                    copy = copy with { ReplacedBy = null, AwaitsSuccessor = false };
+                }
+
+                var original = index.Note(old.Vmid) with { AwaitsSuccessor = false };
+                index = index.With(original).With(copy with { Annotation = original.Annotation });
             }
         }
 
@@ -378,27 +392,27 @@ public sealed record ClusterIndex
         return With(next, known) with { Overlaps = claims.Overlaps };
     }
 
-    // Guests of a number that another guest had before: by the cluster's own list that one was nowhere any more, or it was of the other
-    // kind. What was said of it, above all which family's script patches it, does not hold for its successor. Without quorum no guest is
-    // made: what such a node lists is old.
-    private HashSet<Vmid> Renewed(IReadOnlyList<GuestSeen>? before, NodeInventory inventory)
+    private ClusterIndex UpdateIdentities(ClusterIndex before, DateTimeOffset now)
     {
-        if (inventory is not { GuestsQuorate: true, Report.Guests: { } now } || Stored.Guests.Count is 0 || ReferenceEquals(before, now))
+        var (identities, replacements) = GuestIdentities.Update(before, this, now);
+        var index = ReferenceEquals(identities, Stored.Identities) ? this : this with { Stored = Stored with { Identities = identities } };
+        var restored = Stored.Guests.Where(note => note.AwaitsSuccessor).Select(note => note.ReplacedBy).ToHashSet();
+        foreach (var (previous, isCertain) in replacements)
         {
-            return [];
+            var annotation = Note(previous.Vmid).Annotation;
+            var kept = new Annotation { Policy = annotation?.Policy, Tags = annotation?.Tags, Notes = annotation?.Notes };
+            index = index.With(new GuestNote(previous.Vmid, isCertain || kept.IsEmpty ? null : kept, null));
+            if (!isCertain && annotation is not null)
+            {
+                index = index.NoteDoubt(previous.Vmid);
+            }
         }
 
-        var types = (before ?? []).ToDictionary(guest => guest.Vmid, guest => guest.Type);
-        var placed = Guests.Values.SelectMany(guests => guests).ToDictionary(guest => guest.Seen.Vmid);
-        return [.. now.Where(IsAnother).Select(guest => guest.Vmid)];
-
-        bool IsAnother(GuestSeen guest) => types.TryGetValue(guest.Vmid, out var type)
-            ? type != guest.Type
-            : placed.TryGetValue(guest.Vmid, out var other) && (other.Fate is GuestFate.Deleted || other.Seen.Type != guest.Type);
+        // Our own restore can get a deleted guest's VMID, and then has its settings before its host reports it.
+        return index with { Replacements = [.. replacements.Where(replacement => !restored.Contains(replacement.Previous.Vmid))] };
     }
 
-    // What was said of a guest goes with the guest. Only when every host has spoken is it known who is gone: the next guest of that number
-    // must not inherit the family of the last.
+    // Only when every host has spoken is it known who is gone. The annotation stays with the identity, for a restore at any later time.
     private ClusterIndex Forget(DateTimeOffset now)
     {
         if (Stored.Guests.Count is 0 || Stored.Nodes.Any(member => Known.GetValueOrDefault(member.Node)?.Inventory?.GuestsAt is null))
@@ -407,7 +421,15 @@ public sealed record ClusterIndex
         }
 
         var there = Guests.Values.SelectMany(guests => guests).Where(guest => !guest.IsForgotten(now)).Select(guest => guest.Seen.Vmid);
-        return this with { Stored = WithoutNotesOf(Stored.Guests.Select(note => note.Vmid).Except(there).ToHashSet(), Stored) };
+        var index = this;
+        foreach (var note in Stored.Guests.ExceptBy(there, note => note.Vmid))
+        {
+            var hasIdentity = Stored.Identities?.Any(identity => identity.Vmid == note.Vmid) is true;
+            var kept = new GuestNote(note.Vmid, hasIdentity ? note.Annotation : null, null);
+            index = kept == note ? index : index.With(kept);
+        }
+
+        return index;
     }
 
     private static ClusterState WithoutNotesOf(HashSet<Vmid> guests, ClusterState cluster) => cluster.Guests.Any(note => guests.Contains(note.Vmid))

@@ -20,6 +20,10 @@ public sealed record ClusterState
     /// <summary>Guests of which somebody has said something, by vmid.</summary>
     public IReadOnlyList<GuestNote> Guests { get; init; } = [];
 
+    /// <summary>Which guest the settings of each VMID are for, by VMID; null before the first report.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<GuestIdentity>? Identities { get; init; }
+
     /// <summary>Nodes that a person has removed: they come back by an approval alone. Null when there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<NodeName>? Forgotten { get; init; }

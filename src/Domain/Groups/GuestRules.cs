@@ -14,8 +14,6 @@ namespace NannyOrleans.Domain.Groups;
 /// <param name="groups">All groups.</param>
 public sealed class GuestRules(IReadOnlyDictionary<string, GuestSettings> scopes, IReadOnlyList<Group> groups) : IViewAccess
 {
-    private static readonly GuestType[] Types = [GuestType.Lxc, GuestType.Qemu];
-
     // Most guests have no scope of their own, and share their answer with all that are in the same groups.
     private readonly ConcurrentDictionary<(string Groups, bool HasGuestAgent), GuestAccess?> shared = [];
 
@@ -24,8 +22,6 @@ public sealed class GuestRules(IReadOnlyDictionary<string, GuestSettings> scopes
 
     /// <summary>The groups that have settings. No other is looked at.</summary>
     public GroupRules Groups => field ??= new([.. groups.Where(group => scopes.ContainsKey(ProtectionScopes.Group + group.Name))]);
-
-    private HashSet<ClusterId?> ClustersWithScopes => field ??= [.. scopes.Keys.Select(Targets.Targets.ClusterOf)];
 
     /// <inheritdoc/>
     public GuestAccess? Of(ClusterId cluster, string clusterName, NodeView node, GuestView? guest) =>
@@ -46,28 +42,6 @@ public sealed class GuestRules(IReadOnlyDictionary<string, GuestSettings> scopes
         }
 
         return around is null ? Groups.Of(AgentRow.Of(target)!) : Groups.Of(AgentRow.Of(target)!, AgentRow.Of(around)!);
-    }
-
-    /// <summary>Lists the scopes of a cluster's guests that are deleted, or whose number a guest of the other type has now.</summary>
-    public IEnumerable<string> OfDeleted(ClusterId cluster, ClusterIndex index)
-    {
-        // A host that has not been read may have the guest.
-        if (!ClustersWithScopes.Contains(cluster)
-            || index.Stored.Nodes.Any(member => member.Agent is not null && index.Known.GetValueOrDefault(member.Node)?.Inventory is null))
-        {
-            return [];
-        }
-
-        // A restored copy may have a deleted guest's number, and gets its settings before its host reports it.
-        var unsure = (index.Stored.Disputed ?? []).Select(number => number.Vmid).ToHashSet();
-        unsure.UnionWith(index.Stored.Guests.Where(note => note.AwaitsSuccessor).Select(note => note.ReplacedBy!.Value));
-        return from guest in index.Guests.Values.SelectMany(guests => guests)
-               where !unsure.Contains(guest.Seen.Vmid)
-               from type in Types
-               where guest.Fate is GuestFate.Deleted || type != guest.Seen.Type
-               select GuestIds.Of(cluster, type, guest.Seen.Vmid) into scope
-               where scopes.ContainsKey(scope)
-               select scope;
     }
 
     private GuestAccess? Of(Target target, Target? around)

@@ -128,7 +128,6 @@ internal sealed class ClusterGrain : Grain, IClusterGrain
         }
 
         await guestSettings.Refresh();
-        await guestSettings.RemoveSettingsOfDeletedGuests();
         updateChecks.StartDueChecks(node);
         followUps.StartDueChecks();
         _ = cleanup.CleanDeletedGuests(node);

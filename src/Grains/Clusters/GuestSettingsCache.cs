@@ -57,29 +57,6 @@ internal sealed partial class GuestSettingsCache(
         }
     }
 
-    /// <summary>Removes deleted guests' settings, so that a new guest with the same number inherits no permission or command.</summary>
-    public async Task RemoveSettingsOfDeletedGuests()
-    {
-        foreach (var scope in rules?.OfDeleted(topology.Id, topology.Index).ToArray() ?? [])
-        {
-            try
-            {
-                await grains.GetGrain<IGroupsGrain>(0).SetGuestSettings(scope, null).WaitAsync(ClusterReadLimits.FirstTimeout, clock);
-                LogSettingsDropped(logger, scope);
-            }
-            catch (Exception failure)
-            {
-                LogSettingsNotDropped(logger, scope, failure.Message); // The next report retries.
-                return;
-            }
-        }
-
-        if (IsStale)
-        {
-            await Refresh();
-        }
-    }
-
     // A machine has the scope and groups of the VM around it, and is not notified when that VM's tags change.
     private async Task<bool> HaveLinksChanged()
     {
@@ -150,10 +127,4 @@ internal sealed partial class GuestSettingsCache(
 
     [LoggerMessage(1205, LogLevel.Warning, "Cluster {Cluster}: the guest settings can't be read, so they allow nothing now: {Reason}")]
     private static partial void LogSettingsNotRead(ILogger logger, ClusterId cluster, string reason);
-
-    [LoggerMessage(1207, LogLevel.Information, "Guest {Guest} was deleted, so its guest settings are removed")]
-    private static partial void LogSettingsDropped(ILogger logger, string guest);
-
-    [LoggerMessage(1208, LogLevel.Warning, "Guest {Guest} was deleted, but its guest settings could not be removed: {Reason}")]
-    private static partial void LogSettingsNotDropped(ILogger logger, string guest, string reason);
 }

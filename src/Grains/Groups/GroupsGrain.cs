@@ -39,8 +39,8 @@ public interface IGroupsGrain : IGrainWithIntegerKey
     Task<Refusal?> Protect(string scope, Protection? protection);
 
     /// <summary>
-    /// Sets the guest settings of a scope. Empty ones are a person's removal, which the caller has audited. Null says that the guest is
-    /// deleted: that removal is audited here.
+    /// Sets the guest settings of a scope. Empty ones are a person's removal, which the caller has audited. Null says that the guest was
+    /// replaced: that removal is audited here.
     /// </summary>
     [Alias("SetGuestSettings")]
     Task<Refusal?> SetGuestSettings(string scope, GuestSettings? settings);
@@ -180,7 +180,7 @@ internal sealed partial class GroupsGrain(
         var next = stored.State.WithGuestSettings(scope, settings);
         if (settings is null && !next.IsRefused)
         {
-            await Audit(next.Value.GuestSettings?.ToDictionary() ?? [], "its guest was deleted");
+            await Audit(next.Value.GuestSettings?.ToDictionary() ?? [], "a different guest has its VMID");
         }
 
         return await Store(next);

@@ -21,6 +21,12 @@ public static class SettingsMoving
     /// <returns>Why their holds could not be copied; null when all is done.</returns>
     public static async Task<Refusal?> MoveSettings(this IGrainFactory grains, SettingsMove move)
     {
+        // Otherwise a report in between could take a restored copy for a stranger with a deleted guest's VMID, and reset what it got.
+        foreach (var (from, to) in move.Heirs.Where(heir => heir.IsRestore))
+        {
+            await grains.GetGrain<IClusterGrain>(move.To.Value).RecordRestore(from.Place.Vmid!.Value, to.Place.Vmid!.Value);
+        }
+
         // The brakes first: a successor must not be in a schedule before it has them.
         await grains.GetGrain<IGroupsGrain>(0).MoveSettings(move);
         var refusal = await grains.GetGrain<IPackageExceptionsGrain>(0).MoveSettings(move);
@@ -66,15 +72,8 @@ public static class SettingsMoving
     {
         var cluster = grains.GetGrain<IClusterGrain>(move.To.Value);
         var before = await grains.GetGrain<IClusterGrain>(move.From.Value).Stored();
-        foreach (var (from, to) in move.Heirs)
+        foreach (var (from, to) in move.Heirs.Where(heir => !heir.IsRestore))
         {
-            // Within one cluster a guest has a successor only by a restore, and no host may have reported that one yet.
-            if (move.From == move.To && from.Place.Vmid is { } old)
-            {
-                await cluster.RecordRestore(old, to.Place.Vmid!.Value);
-                continue;
-            }
-
             var inherited = before.Guests.FirstOrDefault(note => note.Vmid == from.Place.Vmid)?.Annotation
                 ?? before.Nodes.FirstOrDefault(member => member.Node == from.Place.Node)?.Annotation;
             if (inherited is not null)

@@ -62,20 +62,29 @@ public sealed class ClusterIndexTests
     public void What_a_person_said_of_a_container_does_not_hold_for_a_machine_of_its_number()
     {
         Assert.Empty(Hear(Noted(), Pve1, 10, Inventory(Machine(100))).Stored.Guests);
-        Assert.Empty(Hear(Noted(), Pve2, 10, Inventory(Machine(100))).Stored.Guests);
+        Assert.Empty(Hear(Hear(Noted(), Pve2, 10, Inventory(Machine(100))), Pve1, 11, Inventory().Placing((Pve2, 100))).Stored.Guests);
         Assert.NotEmpty(Hear(Noted(), Pve2, 10, Inventory(Machine(100)).WithQuorum(false)).Stored.Guests); // it lists what is long over
     }
 
-    [Theory]
-    [InlineData(true, 29, true)]
-    [InlineData(true, 31, false)]
-    [InlineData(false, 31, true)] // it may be on the host that has not spoken
-    public void Notes_are_forgotten_when_all_hosts_have_spoken_and_the_guest_is_gone_for_thirty_days(bool allSpoke, int days, bool kept)
+    [Fact]
+    public void Only_the_annotation_outlasts_a_guest_that_is_gone_for_thirty_days_and_only_until_it_is_forgotten()
     {
-        var index = Hear(Lab(), Pve1, 0, Inventory(Container())).Annotate(new(100), Alpine).Value!.RecordPatch(new(100), Patched);
-        index = allSpoke ? Hear(index, Pve2, 1, Inventory()) : index;
-        index = Hear(Hear(index, Pve1, 2, Inventory().Placing()), Pve1, days * 24 * 60, Inventory().Placing());
-        Assert.Equal(kept, index.Stored.Guests.Any(note => note.Vmid.Value is 100));
+        var index = Hear(Hear(Noted(), Pve1, 2, Inventory()), Pve1, 31 * 24 * 60, Inventory());
+
+        Assert.True(Assert.Single(index.Stored.Guests) is { Annotation.Notes: "by hand", Patches: null });
+        Assert.True(index.Without(new Vmid(100)).Stored is { Guests: [], Identities: [] });
+    }
+
+    [Fact]
+    public void A_guest_that_is_restored_under_its_earlier_number_gets_its_current_annotation()
+    {
+        var index = Hear(Noted(), Pve1, 1, Inventory(Container(), Container(101))).RecordRestore(new(100), new(101));
+        index = index.Annotate(new(101), new(null, null, new("today"), null)).Value!;
+        index = Hear(index, Pve1, 2, Inventory(Container(101)).Placing((Pve1, 101)));
+
+        index = Hear(index, Pve1, 3, Inventory(Container(), Container(101))).RecordRestore(new(101), new(100));
+
+        Assert.True(index.Note(new(100)) is { Annotation.Notes: "today", ReplacedBy: null });
     }
 
     [Fact]

@@ -265,9 +265,9 @@ public sealed class ClusterGrainTests(SiloCluster silo)
         Assert.Null(await Cluster.AnnotateNode(Some.Pve2, Notes("old disks")));
         Assert.Equal("unknown-node", (await Cluster.AnnotateNode(NodeName.Parse("pve9"), Notes("?")))?.Code);
         await silo.ForgetActivations();
-        await Report(Some.Pve1, Some.Agent, Some.Inventory(Some.Pve1, Some.Container(100, "web-02")));
+        await Report(Some.Pve1, Some.Agent, Some.Inventory(Some.Pve1, (await Guest(Web)).Seen with { Cores = 7 }));
         var guest = await Guest(Web);
-        Assert.Equal(("web-02", "mine"), (guest.Name, guest.Notes));
+        Assert.Equal((7, "mine"), (guest.Seen.Cores, guest.Notes));
         Assert.Equal("old disks", (await Cluster.View([])).Nodes[1].Notes);
     }
 

@@ -1,0 +1,123 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Domain.Clusters;
+
+/// <summary>
+/// Tells a guest from another one with the same VMID. Proxmox VE generates MAC addresses and a VM's UUID for each new guest or clone, and
+/// keeps them in a backup or migration.
+/// </summary>
+/// <param name="Vmid">Its VMID.</param>
+/// <param name="Type">Container or VM.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Macs">The MAC addresses of its network cards, separated by spaces.</param>
+public sealed record GuestIdentity(Vmid Vmid, GuestType Type, string Name, string Macs)
+{
+    /// <summary>A VM's SMBIOS UUID; null for a container.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Uuid { get; init; }
+
+    /// <summary>When it took the VMID over from another guest; null if none is known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>When it was found to be deleted; null while it exists.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? DeletedAt { get; init; }
+
+    /// <summary>Reads a guest's identity; null while its configuration is incomplete or unreadable.</summary>
+    public static GuestIdentity? Read(GuestSeen guest)
+    {
+        if (guest.Lock is "create" or "clone" or "destroyed" || guest is { Problem: not null, Networks: null })
+        {
+            return null;
+        }
+
+        var macs = (guest.Networks ?? []).Select(network => network.Mac).OfType<string>();
+        return new(guest.Vmid, guest.Type, guest.Name, string.Join(' ', macs)) { Uuid = guest.SmbiosUuid };
+    }
+
+    /// <summary>Compares it with the guest that has its VMID now.</summary>
+    /// <param name="guest">That guest. Its identity must be readable.</param>
+    /// <param name="before">The previous report about the VMID; null for none.</param>
+    /// <param name="tasks">What its node's tasks say.</param>
+    public IdentityMatch Compare(GuestSeen guest, GuestSeen? before, TaskEvidence tasks)
+    {
+        var other = Read(guest)!;
+        if (other.Type != Type)
+        {
+            return IdentityMatch.Different;
+        }
+
+        var hasUuids = Uuid is not null && other.Uuid is not null;
+        if ((hasUuids && Uuid == other.Uuid) || HasKeptRunning(guest, before))
+        {
+            return IdentityMatch.Same;
+        }
+
+        // Owners also give a new guest the old one's MAC address, to keep its DHCP reservation. Our restore gives its spare a new UUID.
+        var wasDeleted = DeletedAt is not null;
+        if (Macs.Split(' ', StringSplitOptions.RemoveEmptyEntries).Intersect(other.Macs.Split(' ')).Any())
+        {
+            var hasOtherUuid = hasUuids && SpareTags.Kept(guest.Tags) is null;
+            var looksNew = wasDeleted && (Name != other.Name || tasks is TaskEvidence.Created);
+            return hasOtherUuid || looksNew ? IdentityMatch.Unknown : IdentityMatch.Same;
+        }
+
+        var hasOtherIdentifiers = hasUuids || (Macs is not "" && other.Macs is not "");
+        var isRenamed = Name != other.Name;
+        if ((isRenamed || tasks is TaskEvidence.Created) && (hasOtherIdentifiers || wasDeleted))
+        {
+            return IdentityMatch.Different;
+        }
+
+        // Either its name or its addresses are new. It was edited, restored with new addresses, or created again under its old name.
+        var isEdited = tasks is TaskEvidence.Untouched && IsReportedIn(before) && !hasUuids;
+        var isAlike = !isRenamed && !hasOtherIdentifiers && !wasDeleted && tasks is not TaskEvidence.Created;
+        return isEdited || isAlike ? IdentityMatch.Same : IdentityMatch.Unknown;
+    }
+
+    // After a restart of the server, the previous report can already be about the new guest.
+    private bool IsReportedIn([NotNullWhen(true)] GuestSeen? before) => before is not null && Read(before) == this with { Since = null };
+
+    private bool HasKeptRunning(GuestSeen guest, GuestSeen? before)
+    {
+        if (!IsReportedIn(before))
+        {
+            return false;
+        }
+
+        var hasSameStart = (guest.StartedAt - before.StartedAt)?.Duration() < TimeSpan.FromSeconds(2);
+        var snapshots = (guest.Snapshots ?? []).Select(snapshot => snapshot.Name);
+        return hasSameStart || snapshots.Intersect((before.Snapshots ?? []).Select(snapshot => snapshot.Name)).Any();
+    }
+}
+
+/// <summary>Whether a guest is the one that had its VMID before.</summary>
+public enum IdentityMatch
+{
+    /// <summary>It is, and keeps everything.</summary>
+    Same,
+
+    /// <summary>It may be, and keeps the settings that restrict what happens to it.</summary>
+    Unknown,
+
+    /// <summary>It isn't, and starts with the defaults.</summary>
+    Different,
+}
+
+/// <summary>What the tasks of Proxmox VE say about a VMID.</summary>
+public enum TaskEvidence
+{
+    /// <summary>Nothing that settles it.</summary>
+    None,
+
+    /// <summary>No guest has been deleted, created or restored under it since the previous report.</summary>
+    Untouched,
+
+    /// <summary>A guest has been created under it, and not from a backup.</summary>
+    Created,
+}

@@ -1,0 +1,124 @@
+using NannyOrleans.Domain.Clusters;
+using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Groups;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Protections;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+/// <summary>A container with a hold, commands and no snapshots gives up its VMID. Each test ends with the next night.</summary>
+public sealed class GuestIdentityTests : IAsyncLifetime
+{
+    private readonly GuestSeen test = WithMac(Guest("test"), 1) with { StartedAt = InProcessFleet.Noon };
+    private InProcessFleet fleet = null!;
+    private ClusterId cluster;
+    private string id = null!;
+
+    private IGroupsGrain Groups => fleet.Grains.GetGrain<IGroupsGrain>(0);
+
+    public async ValueTask InitializeAsync()
+    {
+        fleet = await InProcessFleet.Start();
+        cluster = await fleet.AddCluster(1, test);
+        id = (await fleet.Machine("test")).Id;
+        fleet.Agents[0].Host.Says = report => report with
+        {
+            Cluster = report.Cluster! with { GuestsByNode = new Dictionary<NodeName, IReadOnlyList<Vmid>>() },
+        };
+        await fleet.Hold("test", "openssl");
+        await Groups.Protect("default", new() { Method = ProtectionMethod.Snapshot });
+        await Groups.Protect(id, new() { Method = ProtectionMethod.None, KeepDays = 9 });
+        await Groups.SetGuestSettings(id, new() { AllowCommands = true });
+        await fleet.Add(new Group("by-id") { Filter = $"id=='{id}'" });
+        fleet.Publish("openssl");
+        fleet.Publish("curl");
+    }
+
+    public ValueTask DisposeAsync() => fleet.DisposeAsync();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_different_guest_starts_with_the_defaults_and_stays_in_a_selection_by_id(bool isSeenDeleted)
+    {
+        await SetPolicy(UpdatePolicy.ReportOnly);
+        if (isSeenDeleted)
+        {
+            await Report();
+        }
+
+        await Report(WithMac(test, 2) with { Name = "wiki", StartedAt = fleet.Now.AddMinutes(1) });
+
+        Assert.Equal("curl openssl, Snapshot", await RunNight());
+        Assert.Null((await Groups.All()).GuestSettings);
+        Assert.Contains("by-id", await fleet.Grains.GroupsOf(await fleet.Grains.ReadGroups(), await fleet.Machine("wiki")));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(90)]
+    public async Task A_restored_guest_keeps_its_settings(int daysLater)
+    {
+        await SetPolicy(UpdatePolicy.ReportOnly);
+        await Report();
+        await fleet.Restart(offUntil: fleet.Now.AddDays(daysLater));
+
+        await Report(test with { Name = $"CT{test.Vmid}", Lock = "create", Networks = [], Status = GuestStatus.Stopped });
+        await Report(test with { StartedAt = fleet.Now });
+
+        Assert.Null(await RunNight());
+        await SetPolicy(UpdatePolicy.Automatic);
+        await AssertHasAllSettings();
+    }
+
+    [Fact]
+    public async Task A_guest_that_is_renamed_and_given_another_network_card_keeps_its_settings()
+    {
+        await Report(test with { Name = "renamed", StartedAt = null, Status = GuestStatus.Stopped });
+        await Report(test);
+        await Report(WithMac(test, 2));
+
+        await AssertHasAllSettings();
+    }
+
+    [Fact]
+    public async Task In_doubt_the_restrictions_stay_and_the_guest_says_so()
+    {
+        await Report();
+        await Report(WithMac(test, 2) with { StartedAt = fleet.Now.AddMinutes(1) });
+
+        Assert.Equal("curl, Snapshot", await RunNight());
+        var guest = (await fleet.Machine("test")).Guest!;
+        Assert.Equal((GuestReplacement.Doubt, false), (guest.Notes, guest.Access?.AllowsCommands is true));
+        Assert.Equal(new() { KeepDays = 9 }, (await Groups.All()).Protections[id]);
+    }
+
+    private static GuestSeen WithMac(GuestSeen guest, int number) =>
+        guest with { Networks = [new("net0", $"bc:24:11:00:00:0{number}", "vmbr0", null)] };
+
+    private Task<Domain.Refusal?> SetPolicy(UpdatePolicy policy) =>
+        fleet.Grains.GetGrain<IClusterGrain>(cluster.Value).AnnotateGuest(test.Vmid, new(null, null, null, null) { Policy = policy });
+
+    private Task Report(params GuestSeen[] guests)
+    {
+        fleet.Agents[0].Host.Guests = guests;
+        return fleet.SetClockTo(fleet.Now.AddMinutes(1));
+    }
+
+    private async Task AssertHasAllSettings()
+    {
+        Assert.Equal("curl, None", await RunNight());
+        Assert.True((await fleet.Machine("test")).Guest is { Access.AllowsCommands: true, Notes: null });
+    }
+
+    private async Task<string?> RunNight()
+    {
+        await fleet.RunNow(await fleet.Add(fleet.Nightly($"night-{fleet.Now.Ticks}") with { When = "0 0 1 1 *" }));
+        return fleet.Done.LastOrDefault() is { } work
+            ? $"{string.Join(' ', work.Installed.Keys.Order())}, {work.Job.Protection?.Policy.Method ?? ProtectionMethod.None}"
+            : null;
+    }
+}
