@@ -26,9 +26,10 @@ main() {
     [ -n "${http_proxy:-}${https_proxy:-}" ] || take_proxies /etc/profile.d/proxy.sh # Alpine's setup-proxy writes this
     read_repositories
     warn_of_idle_exclusions
+    marks_no_fixes=true
     refresh_lists
     look_for_gaps
-    lift_version_holds list_candidates
+    apply_version_holds list_candidates
     make_plan
     [ -z "$only" ] || refuse_beyond "$work/needed" 'apk cannot install the named packages alone.'
     warn_of_idle_names

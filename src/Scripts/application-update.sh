@@ -32,6 +32,7 @@ main() {
         'Update commands may not run here. They need allow_commands, update_commands: true for the agent, and a snapshot or backup.'
     refuse_other_address
     failure='' tried=''
+    [ ! -s "$work/plan" ] || note_stopped_services
     each_application install_application
     [ -z "$stopping" ] || finish 143 stopped "${message:-Told to stop before all applications were updated.}"
     [ -z "$failure" ] || finish 100 "$failure" "$message"

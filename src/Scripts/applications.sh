@@ -14,7 +14,8 @@ more_name_letters=/
 
 # No service of the system is restarted here.
 begin_services() { :; }
-look_at_services_before() { :; }
+prepare_installation() { :; }
+report_started_services() { :; }
 
 # begin_applications SOURCE ARGUMENT...: what every run needs.
 begin_applications() {
@@ -78,6 +79,7 @@ make_plan() {
 
 # finish STATUS [CODE MESSAGE]: writes the document and exits. An installation lists what is done, and the rest of its plan as failed.
 finish() {
+    report_started_services
     listing=$mode
     if [ "$stage" = fetch ] || [ "${2:-}" = plan-changed ]; then listing=dry-run; fi
     # shellcheck disable=SC2016 # awk's fields, not the shell's
@@ -112,6 +114,7 @@ finish() {
         }' "$work/done" "$work/plan" "$work/held" "$work/kept" "$work/warnings" "$work/items" >"$work/document" \
         2>"$errors" || fail_to_write 'the result'
     printf '%s' "$members" >>"$work/document"
+    print_notices >>"$work/document"
     if [ -n "${2:-}" ]; then
         printf 'nanny-patch: %s: %s\n' "$2" "$3" >&2
         printf ',"error":{"code":"%s","message":%s}' "$2" "$(quoted "$3")" >>"$work/document"

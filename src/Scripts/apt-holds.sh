@@ -1,10 +1,11 @@
 # shellcheck shell=sh disable=SC2016,SC2034,SC2154 # awk's own text; common.sh and apt-update.sh set and ask for variables
-# Keeps bad versions away from this run and from unattended-upgrades. Part of apt-update.sh.
+# Shares holds with unattended-upgrades, in both directions. Part of apt-update.sh.
 #
+#   NANNY_USE_BLACKLIST=1                      holds the packages in its Package-Blacklist
 #   NANNY_BLOCKED_VERSIONS=NAME=VERSION[,...]  the versions that unattended-upgrades must not install; without it, none
 #   NANNY_KEEP_BLOCKS=1                        leaves those of the previous run in place instead
 #
-# These are pins rather than a Package-Blacklist, because a pin names the version and so never keeps the next one out.
+# Ours are pins, because a pin names the version and so never keeps the next one out. So the Package-Blacklist is all the owner's.
 
 # apt uses the first pin that matches a version, so this must sort before the owner's files.
 block_file=/etc/apt/preferences.d/00-nannyorleans-holds
@@ -56,9 +57,9 @@ hide_block_file() {
     } 2>"$errors" || fail_to_write 'the configuration for apt'
 }
 
-# For lift_version_holds.
+# For apply_version_holds.
 list_candidates() {
-    list_candidates_of "$work/bad-versions" -c "$work/apt.conf"
+    list_candidates_of "$work/asked-versions" -c "$work/apt.conf"
 }
 
 # list_candidates_of FILE [OPTION...]: prints the version that apt would install for each package in FILE.
@@ -75,4 +76,28 @@ pin_superseded_away() {
     [ -s "$work/superseded" ] || return 0
     print_negative_pins "$work/superseded" >"$work/pins" 2>"$errors" || fail_to_write 'the list of held packages'
     put_pins_first
+}
+
+# Writes blacklisted, and sets has_blacklist. Nodes are left out, because their owners list packages only to prevent partial upgrades.
+hold_blacklisted_packages() {
+    : >"$work/blacklisted"
+    [ -z "$host" ] || return 0
+    sed -n 's/^Unattended-Upgrade::Package-Blacklist::[^ ]* "\(..*\)";$/\1/Ip' "$work/config" >"$work/blacklist"
+    [ -s "$work/blacklist" ] || return 0
+    # The entries are Python's regular expressions for the start of a name. One that doesn't compile counts as text.
+    perl -e '
+        open(my $list, "<", shift) or die "$!\n";
+        my @patterns = map { chomp; my $entry = $_; eval { qr/^(?:$entry)/ } // qr/^\Q$entry\E/ } <$list>;
+        while (<>) {
+            my ($name, undef, undef, $state) = split /\t/;
+            (my $bare = $name) =~ s/:.*//;
+            print "$name\n" if $state eq "installed" && grep { $bare =~ $_ } @patterns;
+        }' "$work/blacklist" "$work/before" >"$work/on-blacklist" 2>"$errors" 3>&- || fail_to_write 'the list of held packages'
+    [ -s "$work/on-blacklist" ] || return 0
+    has_blacklist=1
+    [ -n "${NANNY_USE_BLACKLIST:-}" ] || return 0
+    list_candidates_of "$work/on-blacklist" -c "$work/apt.conf" | cut -f 1 | tee "$work/blacklisted" >>"$work/patterns" 2>"$errors" \
+        || fail_to_write 'the list of held packages'
+    [ ! -s "$work/blacklisted" ] || warn "On hold, because Unattended-Upgrade::Package-Blacklist in /etc/apt/apt.conf.d names them: \
+$(some_of "$work/blacklisted")."
 }

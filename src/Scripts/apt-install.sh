@@ -97,6 +97,16 @@ print_planned_versions() {
         END { if (length(all) <= 100000) printf ",\"package_traits\":[%s]", all }' "$work/plan"
 }
 
+list_file_sums() {
+    awk -F '\t' -v native="$native" '{
+        for (i = 0; i < 2; i++) {
+            file = "/var/lib/dpkg/info/" $1 (i ? ":" native : "") ".md5sums"
+            while ((getline line <file) > 0) print line
+            close(file)
+        }
+    }' "$work/plan"
+}
+
 find_archives() {
     archives=/var/cache/apt/archives
     eval "$(apt-config shell archives Dir::Cache::archives/d 2>/dev/null)"

@@ -289,7 +289,7 @@ find_held() {
         }
         function hold(name, why, at) { print name, why, marking(name, at), version[name, now[name]], version[name, at] > (work "/held") }
         FILENAME ~ /\/plan$/ { if (($1, $3) in place) planned[$1] = place[$1, $3]; next }
-        FILENAME ~ /\/holds$/ { reason[$1] = "held-before"; next }
+        FILENAME ~ /\/(holds|blacklisted)$/ { reason[$1] = "held-before"; next }
         FILENAME ~ /\/excluded$/ { if (!($1 in reason)) reason[$1] = "excluded"; next }
         FILENAME ~ /\/ring$/ { if (($1, $2) in place) ring[$1] = place[$1, $2]; next }
         FILENAME ~ /\/named$/ { named[$1] = 1; next }
@@ -326,8 +326,8 @@ find_held() {
                 if (is_open) print name > (work (security_only ? "/left-open" : "/open"))
                 if (security_only && !(name in planned) && goal < now[name] && is_asked_for(name, goal)) print name
             }
-        }' "$work/plan" "$work/holds" "$work/excluded" "$work/ring" "$work/named" "$work/unnamed" "$work/removals" "$work/kept" \
-        "$work/blocked" >"$work/waiting"
+        }' "$work/plan" "$work/holds" "$work/blacklisted" "$work/excluded" "$work/ring" "$work/named" "$work/unnamed" "$work/removals" \
+        "$work/kept" "$work/blocked" >"$work/waiting"
     mv "$work/waiting" "$work/kept" 2>"$errors" || fail_to_write 'the plan'
 
     [ ! -s "$work/hidden" ] || report_hidden_fixes

@@ -21,7 +21,8 @@ main() {
     replacing=
     settle_interrupted_dpkg
     refresh_lists
-    lift_version_holds list_candidates
+    apply_version_holds list_candidates
+    hold_blacklisted_packages
     wished=0
     [ ! -s "$work/patterns" ] || wished=$(wc -l <"$work/patterns")
     [ -z "$is_proxmox" ] || widen_kernels
@@ -37,6 +38,7 @@ main() {
     if [ -n "${NANNY_DEBIAN_FIXES:-}" ]; then plan_debian_fixes; else make_plan; fi
     need_lists
     report_unsecured
+    [ -n "$is_proxmox${has_security_archive:-}" ] || marks_no_fixes=true
     if [ -n "$security_only" ] && [ -z "${NANNY_DEBIAN_FIXES:-}" ]; then
         need_security_archive
         keep_to_security
@@ -63,7 +65,9 @@ main() {
     status=0
     if [ "$mode" = apply ] && [ -s "$work/plan" ]; then
         allow_replaced
+        guard_stopped_services
         apply_plan
+        remove_start_guards
         replacing=
         [ -z "${NANNY_DEBIAN_FIXES:-}" ] || reload_proxmox_daemons
     fi

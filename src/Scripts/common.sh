@@ -355,7 +355,7 @@ read_versions() {
 
 # What was approved is what is done, or nothing is. The text hashed is the one of PlanFingerprint: what goes has the version "-".
 hold_to_plan() {
-    look_at_services_before # every family comes here just before it installs
+    [ "$mode" != apply ] || [ ! -s "$work/plan" ] || prepare_installation # every family comes here just before it installs
     [ -n "$wanted_plan" ] || return 0
     plan_hash=$(awk -F '\t' -v OFS='\t' 'FILENAME ~ /\/plan$/ { print $1, $3; next } { print $1, "-" }' "$work/plan" "$work/autoremovals" | LC_ALL=C sort -u | sha256sum) \
         || fail "$family-failed" 'There is no sha256sum here to compare plans with.'
@@ -622,6 +622,18 @@ explain_functions='
 
 warn() { printf '%s\n' "$1" >>"$work/warnings"; printf 'nanny-patch: %s\n' "$1" >&2; }
 
+# notice CODE MESSAGE: a warning that the report of a run repeats, because the update has touched something of the owner's.
+notice() { printf '%s\t%s\n' "$1" "$2" >>"$work/notices"; warn "$2"; }
+
+# Prints the member "notices", with a comma before it.
+# shellcheck disable=SC2016 # awk's fields, not the shell's
+print_notices() {
+    [ -s "$work/notices" ] || return 0
+    LC_ALL=C awk -F '\t' "$json_functions"'
+        { all = all (NR > 1 ? "," : "") "{\"code\":" quote($1) ",\"message\":" quote($2) "}" }
+        END { printf ",\"notices\":[%s]", all }' "$work/notices"
+}
+
 # no_fix_arrives CODE MESSAGE: the run goes on, but its list is not all that the machine lacks. The message has cause and cure.
 no_fix_arrives() { printf '%s\t%s\n' "$1" "$2" >>"$work/gaps"; warn "$2"; }
 
@@ -728,6 +740,8 @@ warn_of_idle_exclusions() {
 finish() {
     if ! installed >"$work/after" || [ ! -s "$work/after" ]; then fail_of_database 'cannot be read after the update'; fi
     [ -z "${has_kept:-}" ] || [ "$mode" != apply ] || drop_what_is_installed "$1"
+    report_started_services
+    report_overwritten_units
     settle_services "$@"
     find_new_configs >"$work/new-configs" 2>/dev/null
     listing=$mode
@@ -798,8 +812,12 @@ finish() {
         }' "$work/cves" "$work/plan" "$work/held" "$work/kept" "$work/warnings" "$work/autoremovals" "$work/gaps" "$work/left-open" \
         "$work/open" "$work/new-configs" "$os_release" "$work/before" "$work/after" >"$work/document" \
         2>"$errors" || fail_to_write 'the result'
-    printf '%s,"sources_seen":[%s]' "$services_members" "$(sources_seen)" >>"$work/document"
-    printf '%s' "${saved_member:-}" >>"$work/document"
+    {
+        printf '%s,"sources_seen":[%s]%s' "$services_members" "$(sources_seen)" "${saved_member:-}"
+        print_notices
+        printf ',"marks_no_fixes":%s' "${marks_no_fixes:-false}"
+        [ -z "${has_blacklist:-}" ] || printf ',"has_package_blacklist":true'
+    } >>"$work/document"
     [ "$family:$listing" != apt:apply ] || [ "$1" -eq 0 ] || print_planned_versions >>"$work/document"
     [ -z "${is_fetched:-}" ] || printf ',"fetched":true' >>"$work/document"
     [ -z "${kept_bytes:-}" ] || printf ',"download_bytes":%s' "$kept_bytes" >>"$work/document"

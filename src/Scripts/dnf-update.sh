@@ -28,6 +28,7 @@ main() {
     warn_of_idle_exclusions
     refresh_lists
     find_advising
+    [ "$(wc -l <"$work/silent")" -lt "$(wc -l <"$work/repositories")" ] || marks_no_fixes=true
     [ -z "$security_only" ] || need_advisories
     find_pending
     look_for_gaps
@@ -37,7 +38,7 @@ main() {
     chosen=
     lenient=
     [ -z "${NANNY_VERSIONS:-}" ] || [ "$kind" = yum ] || pin_versions
-    lift_version_holds cat "$work/allowed"
+    apply_version_holds cat "$work/allowed"
     [ ! -s "$work/superseded" ] || unwanted="$unwanted $(awk '{ print "--exclude=" $1 "-" $2 }' "$work/superseded")"
     [ -z "$only" ] || choose_named
     if [ -z "$only" ] || [ -n "$chosen" ]; then make_plan; else : >"$work/replaced"; fi
@@ -191,7 +192,7 @@ find_advising() {
 }
 
 need_advisories() {
-    [ "$(wc -l <"$work/silent")" -lt "$(wc -l <"$work/repositories")" ] \
+    [ -z "${marks_no_fixes:-}" ] \
         || fail no-advisories 'No repository has advisories, so it is not known which updates are security updates.'
     [ ! -s "$work/silent" ] || warn "Without advisories, so that security updates from there are not known: $(tr '\n' ' ' <"$work/silent" | sed 's/ $//')"
 }

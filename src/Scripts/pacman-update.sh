@@ -30,9 +30,10 @@ main() {
     warn_of_idle_exclusions
     settle_lock
     revert_if_asked
+    marks_no_fixes=true
     refresh_lists
     look_for_gaps
-    lift_version_holds list_candidates
+    apply_version_holds list_candidates
     make_plan
     [ -z "$only" ] || refuse_beyond "$work/named" 'pacman does not support a partial upgrade.'
     warn_of_idle_names
@@ -170,6 +171,11 @@ list_pending() {
     awk -v OFS='\t' 'NF == 4 { print $1, $2, $4, "?", "" }' "$work/pending" >"$work/offered" || return 1
     matched "$work/offered" | beyond - "$work/offered" >"$work/plan"
     find_held
+}
+
+list_file_sums() {
+    while IFS='	' read -r name version _; do gzip -dc "/var/lib/pacman/local/$name-$version/mtree"; done <"$work/plan" \
+        | sed -n 's,^[.]/\([^ ]*\) .*sha256digest=\([0-9a-f]*\).*,\2  \1,p'
 }
 
 list_candidates() {

@@ -56,7 +56,7 @@ end_if_blocked() {
 
 # No service is restarted here: the agent stops and starts the whole container.
 begin_services() { :; }
-look_at_services_before() { :; }
+prepare_installation() { :; }
 end_if_services_alone() { :; }
 
 # Sets stage, is_offline and is_fetching.

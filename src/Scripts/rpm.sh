@@ -244,6 +244,9 @@ refuse_removals() {
     warn "These updates are only installed by hand, since they would remove: $(some_of "$work/going")"
 }
 
+# shellcheck disable=SC2046 # names without blanks
+list_file_sums() { rpm -q --qf '[%{FILEDIGESTS}  %{FILENAMES}\n]' $(cut -f 1 "$work/plan") 3>&-; }
+
 some_of() {
     LC_ALL=C sort "$1" | awk 'NR <= 20 { printf "%s%s", (NR > 1 ? " " : ""), $0 } END { if (NR > 20) printf " and %d more", NR - 20 }'
 }

@@ -387,5 +387,5 @@ warn_of_lost_programs() {
                 print "Start them again if you need them."
             }
         }' "$notes.restarted" "$notes.running-after" "$notes.ending" >"$notes.sentences"
-    while IFS= read -r sentence; do warn "$sentence"; done <"$notes.sentences"
+    while IFS= read -r sentence; do notice job-interrupted "$sentence"; done <"$notes.sentences"
 }

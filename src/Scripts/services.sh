@@ -36,6 +36,7 @@ begin_services() {
     never_restarted=${NANNY_NEVER_RESTART:-}
     is_automatic=
     service_failure=
+    begin_job_wait
     case $restart_services in
         '') ;;
         after | alone)
@@ -58,7 +59,20 @@ end_if_services_alone() {
     finish 0
 }
 
-# The last step before an installation. Notes what is wrong with services already, so that the update is not blamed for it.
+# The last step before an installation.
+prepare_installation() {
+    if [ -z "$host" ]; then
+        wait_for_jobs "$job_deadline"
+        job_deadline=0
+        go_on
+        note_served_jobs
+    fi
+    note_stopped_services
+    copy_edited_units
+    look_at_services_before
+}
+
+# Notes what is wrong with services already, so that the update is not blamed for it.
 look_at_services_before() {
     if [ "$mode" != apply ] || [ -n "$host" ] || [ ! -s "$work/plan" ]; then return 0; fi
     ! needrestart_is_automatic || is_automatic=1
@@ -96,6 +110,8 @@ describe_active_services() {
 # before it. Sets service_failure to the message for services that do not start.
 settle_services() {
     find_services
+    report_interrupted_jobs
+    wait_for_affected_jobs
     if [ "$mode" != apply ] && [ -n "${NANNY_LIST_RESTARTS:-}" ] && [ -z "$host" ] && [ "$services" != null ]; then
         (choose_services asked) # its variables stay its own
         services_members=",\"services_restartable\":$(names_of "$notes.chosen")"
@@ -109,6 +125,7 @@ settle_services() {
     elif [ -s "$work/stale" ]; then
         warn 'No service was restarted, since the update did not succeed.'
     fi
+    report_interrupted_jobs
     services_members=",\"services_restarted\":$(names_of "$notes.restarted")"
     [ ! -s "$notes.unstarted" ] || services_members="$services_members,\"services_failed\":$(names_of "$notes.unstarted")"
     [ ! -s "$notes.broken" ] || services_members="$services_members,\"services_broken_by_update\":$(names_of "$notes.broken")"
@@ -250,6 +267,10 @@ choose_services() {
     [ -z "${1:-}" ] || awk -F '\t' '{ print $2 "\tasked" }' "$notes.old" >"$notes.wishes"
     [ -z "$is_automatic" ] || add_choice_of_needrestart
     [ -s "$notes.wishes" ] || return 0
+    # A job that cron starts every few minutes is soon over, and should not cost a night.
+    seconds
+    if [ "$mode" = apply ]; then wait_for_jobs $((now + restart_timeout / 10)) "$notes.wishes"; else note_jobs; fi
+    note_served_jobs permanent
     is_systemd_silent=
     note_running_service_kinds || is_systemd_silent=1
     order_wishes >"$notes.candidates"
@@ -479,6 +500,7 @@ choose_init_script() {
     unit_program='' unit_keeps_children=''
     if [ -d "$started" ] && [ ! -e "$started/$service" ]; then leave_service 'their service is not started'; return; fi
     if may_not_come_back "$service"; then leave_service "$spared" "$remedy"; return; fi
+    ! is_used_by_job "$service" || return 0
     if [ -d "$started" ]; then
         # These are restarted with it. --nodeps would prevent that, but OpenRC then calls a service started whose start has failed.
         for dependent in $(timeout 30 rc-service "$service" needsme 2>/dev/null 4<&-); do
@@ -486,6 +508,7 @@ choose_init_script() {
                 leave_service "their restart would also restart $dependent"
                 return
             fi
+            ! is_used_by_job "$dependent" || return 0
         done
     fi
     note_start "$service" "$started/$service"
@@ -640,6 +663,8 @@ $verdict Correct that, and restart it." "$blame"
     fi
     dependent=$(spared_dependent)
     if [ -n "$dependent" ]; then leave_service "their restart would also restart $dependent"; return; fi
+    # shellcheck disable=SC2046 # names without blanks
+    ! is_used_by_job "$service" $(cat "$notes.dependents") || return 0
     choose_service
     [ "$mode" = apply ] || return 0
     note_start "$service" "/run/systemd/units/invocation:$service.service"

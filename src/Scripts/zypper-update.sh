@@ -35,6 +35,7 @@ main() {
     write_locks
     refresh_lists
     find_advising
+    [ -s "$work/advising" ] && [ "$command" != dup ] || marks_no_fixes=true
     [ -z "$security_only" ] || need_advisories
     look_for_gaps
     find_fixes
@@ -384,7 +385,7 @@ find_pending() {
     pending "$work/nolocks" >"$work/all"
     if grep -qs '^[^#]' "$work/theirs"; then pending "$work/theirs"; else cat "$work/all"; fi >"$work/allowed"
     [ "$command" = dup ] || refuse_next_release 'as the release in the addresses in /etc/zypp/repos.d.'
-    lift_version_holds cat "$work/allowed"
+    apply_version_holds cat "$work/allowed"
     [ ! -s "$work/superseded" ] || lock_superseded
     matched "$work/all" >"$work/excluded"
     [ -z "$only" ] || among "$work/before" "$work/all" | beyond "$work/named" - >>"$work/excluded"

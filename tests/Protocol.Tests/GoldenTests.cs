@@ -40,6 +40,11 @@ public sealed class GoldenTests
             StartStopped = true,
             WaitSeconds = 900,
         }),
+        ["job.patch-guest.owner.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.Apply, [], Script)
+        {
+            RecentVersions = ["nginx=2"],
+            UsesPackageBlacklist = true,
+        }),
         ["job.patch-guest.holds.json"] = (typeof(Job), new PatchGuest(Id, 3600, new(100), PatchMode.Apply, ["nginx"], Script)
         {
             HeldVersions = ["nginx=2"],

@@ -1,6 +1,8 @@
 using NannyOrleans.Domain.Agents;
+using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Schedules;
@@ -19,6 +21,7 @@ public sealed class UpdatePolicyTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         fleet = await InProcessFleet.Start();
+        fleet.Capabilities = [Capability.Protection, Capability.NightlyUpdates];
         var id = await fleet.AddCluster(1, Guest("web"), Guest("db", UpdatePolicies.ReportOnlyTag), Guest("lab", "Nanny-Ignore"));
         cluster = fleet.Grains.GetGrain<IClusterGrain>(id.Value);
         fleet.Publish("openssl");
@@ -67,8 +70,44 @@ public sealed class UpdatePolicyTests : IAsyncLifetime
         var nightly = fleet.Nightly() with { Clusters = [other], Patch = new(PatchMode.Apply, [], "admin") { IsNightly = true } };
         var starting = nightly with { Id = fleet.NewId(), Name = "starting", Patch = nightly.Patch with { StartStopped = true } };
 
-        Assert.Empty((await fleet.RunNow(await fleet.Add(nightly))).Targets);
-        Assert.Equal("off", Assert.Single((await fleet.RunNow(await fleet.Add(starting))).Targets).Name);
+        Assert.Equal(["off not-nightly"], (await fleet.RunNow(await fleet.Add(nightly))).Ends());
+        Assert.Equal(["off"], (await fleet.RunNow(await fleet.Add(starting))).Ends());
+    }
+
+    [Theory]
+    [InlineData("false", "web")]
+    [InlineData("true", "web not-nightly")]
+    public async Task A_nightly_run_goes_by_the_repositories_and_lists_what_it_leaves_out(string marksNoFixes, string end)
+    {
+        var document = $$"""
+            {"mode":"dry-run","packages":[{"name":"docker-ce","from":"1","to":"2","security_unknown":true}],"kept_back":[],"held":[],
+            "removed":[],"failed":[],"marks_no_fixes":{{marksNoFixes}}}
+            """;
+        fleet.OtherSources = (_, job) => Task.FromResult(new JobReport(job.Id, JobOutcome.Succeeded, null) { StandardOutput = document });
+        await fleet.Batch(PatchMode.DryRun, guest => guest.Name is "web");
+        await fleet.Until(() => fleet.Machine("web"), web => web.Guest!.Patches is { Pending: 1, Security: null }, "the check's result");
+        fleet.OtherSources = (_, _) => null;
+
+        var order = new PatchOrder(PatchMode.Apply, [], "admin") { IsNightly = true, SecurityOnly = true };
+        var run = await fleet.RunNow(await fleet.Add(fleet.Nightly() with { Patch = order }));
+
+        Assert.Equal(["db update-policy", end], run.Ends().Order());
+        Assert.NotEqual("schedule-missed", ServerAlerts.Of(run.Schedule, RunSummary.Of(run), fleet.Now)?.Kind);
+    }
+
+    [Theory]
+    [InlineData("job-interrupted", "Tuesday's updates may have interrupted a job on web", "Updated")]
+    [InlineData("restart-postponed", "Tuesday's updates ended with a note about web", "Skipped")]
+    public async Task The_report_repeats_what_an_update_did_to_the_owners_work(string code, string title, string topic)
+    {
+        var document = $$"""
+            {"mode":"apply","packages":[],"kept_back":[],"held":[],"removed":[],"failed":[],"notices":[{"code":"{{code}}","message":"Hm."}]}
+            """;
+        fleet.OtherSources = (_, job) => Task.FromResult(new JobReport(job.Id, JobOutcome.Succeeded, null) { StandardOutput = document });
+
+        var report = new ResultReport([], []).Build([await fleet.RunNow(await fleet.Add(fleet.Nightly()))]);
+
+        Assert.Equal((title, $"{topic}: web. Hm."), (report.Title, Assert.Single(report.Lines).Format()));
     }
 
     [Fact]

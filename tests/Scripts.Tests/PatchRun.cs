@@ -55,6 +55,9 @@ internal sealed record PatchDocument(string Family, string Mode)
     public IReadOnlyList<string>? ServicesToRestart { get; init; }
     public IReadOnlyList<string> Warnings { get; init; } = [];
     public IReadOnlyList<PatchError> Gaps { get; init; } = [];
+    public IReadOnlyList<PatchError> Notices { get; init; } = [];
+    public bool? MarksNoFixes { get; init; }
+    public bool? HasPackageBlacklist { get; init; }
     public IReadOnlyList<string> SecurityLeftOpen { get; init; } = [];
     public IReadOnlyList<string> KeptBackSecurity { get; init; } = [];
     public IReadOnlyDictionary<string, string>? System { get; init; }

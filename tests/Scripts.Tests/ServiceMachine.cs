@@ -95,6 +95,9 @@ internal sealed record ServiceRun(int ExitCode, JsonNode Document)
     /// <summary>True when the document has the list of all installed packages.</summary>
     public bool HasList => Document["installed"] is not null;
 
+    /// <summary>The codes of the notices for the run's report.</summary>
+    public string[] NoticeCodes => [.. (Document["notices"]?.AsArray() ?? []).Select(notice => $"{notice!["code"]}")];
+
     /// <summary>A list's items with blanks between them; null when the document does not have it.</summary>
     public string? this[string list] => Document[list] is JsonArray items ? string.Join(' ', items.Select(item => $"{item}")) : null;
 }

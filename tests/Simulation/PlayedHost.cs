@@ -197,19 +197,26 @@ internal sealed class PlayedHost(PlayedFleet fleet, NodeKey key, int members, Gu
     // A played job takes no time, so the ids of one night may only differ in their random part.
     private static bool IsNoLater(JobId one, JobId other) => string.CompareOrdinal(one.Value[..10], other.Value[..10]) <= 0;
 
-    private Dictionary<string, int> Pending(PatchJob job) => fleet.Published
+    private Dictionary<string, int> Pending(PatchJob job) => Offered(job).Where(one => !IsUndone(job, one)).ToDictionary();
+
+    // The same rule as in held-versions.sh.
+    private static bool IsUndone(PatchJob job, KeyValuePair<string, int> offer) =>
+        job.RecentVersions?.Contains($"{offer.Key}={offer.Value}") is true;
+
+    private Dictionary<string, int> Offered(PatchJob job) => fleet.Published
         .Where(one => one.At <= fleet.Now && !job.Exclusions.Contains(one.Package)).GroupBy(one => one.Package)
         .Select(all => all.LastOrDefault(one => job.Versions?.Contains($"{one.Package}={one.Version}") is true, all.Last()))
         .Where(one => one.Version > versions.GetValueOrDefault((job.Target, one.Package)))
         .ToDictionary(one => one.Package, one => one.Version);
 
-    private static string Document(Job job, Dictionary<string, int> pending) => JsonSerializer.Serialize(new
+    private string Document(Job job, Dictionary<string, int> pending) => JsonSerializer.Serialize(new
     {
         mode = (job as PatchJob)?.Mode,
         packages = pending.Select(one => new { name = one.Key, from = "0", to = $"{one.Value}", security = true }),
         kept_back = Array.Empty<string>(),
         services_to_restart = Array.Empty<string>(),
-        held = Array.Empty<string>(),
+        held = (job is PatchJob patch ? Offered(patch).Where(one => IsUndone(patch, one)) : [])
+            .Select(one => new { name = one.Key, from = "0", to = $"{one.Value}", security = true, reason = "excluded" }),
         removed = Array.Empty<string>(),
         failed = Array.Empty<string>(),
         sources_seen = Array.Empty<string>(),

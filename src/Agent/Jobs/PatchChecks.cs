@@ -57,7 +57,8 @@ internal static class PatchChecks
         { Script: null } => "there is no script",
         _ when !IsPlainName(job.Script.Name) => $"'{PlainText.Of(job.Script.Name ?? string.Empty, 80)}' is not a script's name",
         _ when job.Script.Sha256 is not { Length: 64 } hash || !hash.All(char.IsAsciiHexDigitLower) => $"the SHA-256 of {job.Script.Name} is not 64 hex digits",
-        _ when !ArePins(job.Versions) || !ArePins(job.HeldVersions) || !ArePins(job.BlockedVersions) =>
+        _ when !ArePins(job.Versions) || !ArePins(job.HeldVersions) || !ArePins(job.BlockedVersions)
+            || !ArePins(job.RecentVersions) =>
             $"the versions are not up to {PackagePattern.MaxCount} of the form name=version",
         { Manifests: { } facts } when !ManifestFact.AreValid(facts) =>
             $"the manifests are not up to {ManifestFact.MaxCount} of the form digest:platform:digest",
@@ -221,6 +222,21 @@ internal static class PatchChecks
         if (job.HeldVersions is [_, ..] held)
         {
             yield return $"NANNY_HELD_VERSIONS={string.Join(',', held)}";
+        }
+
+        if (job.RecentVersions is [_, ..] recent)
+        {
+            yield return $"NANNY_RECENT_VERSIONS={string.Join(',', recent)}";
+        }
+
+        if (job.JobWaitSeconds is { } wait)
+        {
+            yield return string.Create(CultureInfo.InvariantCulture, $"NANNY_JOB_WAIT={wait}");
+        }
+
+        if (job.UsesPackageBlacklist)
+        {
+            yield return "NANNY_USE_BLACKLIST=1";
         }
 
         if (job.KeepsBlocks)

@@ -69,7 +69,8 @@ internal sealed partial class PatchHandler(Host host, NodeName? node, BoundedRea
             // Durable before anything runs: after this line the job is never started again, whatever happens.
             var started = entry.Start(host.BootId());
             Log.Starting(logger, entry.Id, job.Target?.ToString() ?? "this machine");
-            var command = PatchChecks.Command(job, node is not null, RunsUpdateCommands, HelperEntry);
+            var run = job with { JobWaitSeconds = JobWait.FindSeconds(job, started.At) };
+            var command = PatchChecks.Command(run, node is not null, RunsUpdateCommands, HelperEntry);
             if (await entry.Run.Start(host, script, command, job.Script.Sha256) is { } problem)
             {
                 var left = await Stopped.StopAgain(job, entry, stopping);

@@ -35,7 +35,8 @@ internal sealed partial class PatchVmHandler(Host host, PatchHandler patches, Ti
             Log.Starting(logger, entry.Id, job.Vmid);
 
             // Whatever it says, the VM is asked next: an answer that was lost says nothing of what was done.
-            var command = PatchChecks.Command(job, isHost: false, patches.RunsUpdateCommands);
+            var run = job with { JobWaitSeconds = JobWait.FindSeconds(job, started.At) };
+            var command = PatchChecks.Command(run, isHost: false, patches.RunsUpdateCommands);
             notStarted = await vm.Start(command, script, entry.Run.Input, stopping);
         }
 

@@ -214,6 +214,7 @@ internal sealed class UpdateRuns(
             Versions = null,
             HeldVersions = null,
             BlockedVersions = null,
+            RecentVersions = null,
             Plan = null,
             Gentle = false,
             RestartServices = null,

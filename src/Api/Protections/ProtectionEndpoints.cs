@@ -165,8 +165,12 @@ internal static class ProtectionEndpoints
         var groups = await grains.GroupsOf(all.Rules, inside);
         var never = ProtectionScopes.NeverRestarted(all.Protections, guest, groups);
         var merged = GuestAgents.WithSnapshot(ProtectionScopes.Of(all.Protections, guest.Id, groups), guest.Guest, guest.Node);
-        var blocks = ProtectionScopes.BlocksBadVersions(all.Protections, guest, groups);
-        return merged with { NeverRestart = never is [] ? null : never, BlockBadVersions = blocks };
+        return merged with
+        {
+            NeverRestart = never is [] ? null : never,
+            BlockBadVersions = ProtectionScopes.ResolveSwitch(all.Protections, guest, groups, protection => protection.BlockBadVersions),
+            HoldBlacklisted = ProtectionScopes.ResolveSwitch(all.Protections, guest, groups, protection => protection.HoldBlacklisted),
+        };
     }
 
     /// <summary>Judges a scope's protection whose own fields are right, or with null its removal. Of no use if there are errors.</summary>

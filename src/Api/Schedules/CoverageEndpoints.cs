@@ -137,12 +137,19 @@ internal static class CoverageEndpoints
         return errors;
     }
 
-    // Only the offers that apply get an answer, because nobody has seen what the others would allow.
+    // Only the offers that apply can be accepted, because nobody has seen what the others would allow. A no is always stored.
     private static Dictionary<string, bool> ReadAnswers(CoverageRequest request, Coverage coverage, ScheduleBook book, AnswerNotice notice)
     {
         if (request.Offers is { } named)
         {
-            var skipped = named.Keys.Except(coverage.Offers.Select(offer => offer.Name)).ToArray();
+            var others = named.Keys.Except(coverage.Offers.Select(offer => offer.Name)).ToLookup(name => named[name]);
+            if (others.Contains(false))
+            {
+                notice.Say($"Nothing is on offer for {string.Join(", ", others[false])} now. Your no applies to later offers, and turns "
+                    + "no setting off.");
+            }
+
+            var skipped = others[true].ToArray();
             if (skipped.Length > 0)
             {
                 notice.Say($"These offers don't apply here, or were decided earlier: {string.Join(", ", skipped)}. To change such a "
@@ -169,7 +176,8 @@ internal static class CoverageEndpoints
 
     private static string Describe(Coverage coverage, Dictionary<string, bool> answers)
     {
-        var byAnswer = coverage.Offers.Where(offer => answers.ContainsKey(offer.Name))
+        var early = answers.Keys.Except(coverage.Offers.Select(offer => offer.Name)).Select(name => new Offer(name, name, name, []));
+        var byAnswer = coverage.Offers.Concat(early).Where(offer => answers.ContainsKey(offer.Name))
             .GroupBy(offer => answers[offer.Name] ? "updated from now on" : "left out", offer => offer.Found);
         return string.Join("; ", byAnswer.Select(found => $"{found.Key}: {string.Join(", ", found)}"));
     }

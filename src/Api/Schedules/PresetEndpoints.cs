@@ -39,7 +39,7 @@ internal static class PresetEndpoints
         }
 
         // An installation that already updates its guests decides about isolation in its offer.
-        setup = setup with { Isolate = setup.Isolate && book.Schedules.Count is 0 };
+        setup = setup with { Isolate = setup.Isolate && book.Schedules.Count is 0, Weekly = FindWeekly(book, who) };
 
         // A schedule that is added later must fit the weekly one, which stays as it is.
         if (book.Find(Setup.Guests) is { } guests && who.Sees(guests)
@@ -48,7 +48,8 @@ internal static class PresetEndpoints
             setup = setup.StartAt(start, guests.TimeZone);
         }
 
-        var plan = new SetupPlan(setup, book, await grains.GetGrain<IGroupsGrain>(0).All(), who, grains, sources, clock);
+        var groups = await grains.GetGrain<IGroupsGrain>(0).All();
+        var plan = new SetupPlan(setup, book, groups, who, grains, sources, clock);
         var changes = new List<string>();
         var kept = new List<string?>();
         foreach (var (spec, text) in request.Schedules is false ? [] : setup.ListSchedules(Coverage.AgreedSources(book)))
@@ -105,6 +106,7 @@ internal static class PresetEndpoints
         }
 
         kept.Add(plan.WarnIfUnprotected());
+        kept.Add(who.Sight.Clusters is null ? DescribeOpenOffers(groups, book) : null);
         note.Detail = request.DryRun is true ? "only previewed" : string.Join(' ', changes);
         return TypedResults.Ok(new SetupView(changes, [.. kept.OfType<string>()]));
     }
@@ -118,8 +120,10 @@ internal static class PresetEndpoints
             return Problems.Invalid(new Dictionary<string, string[]> { ["reboot_server"] = ["It needs restart_guests."] });
         }
 
+        var book = await grains.Book().Get();
         var setup = new Setup
         {
+            Weekly = FindWeekly(book, who),
             TimeZone = body.Value.TimeZone,
             Protect = body.Value.Protect is true,
             Revert = true,
@@ -128,7 +132,6 @@ internal static class PresetEndpoints
             RebootGuests = body.Value.RestartGuests is true,
             RebootServer = body.Value.RebootServer is true,
         };
-        var book = await grains.Book().Get();
         var plan = new SetupPlan(setup, book, await grains.GetGrain<IGroupsGrain>(0).All(), who, grains, sources, clock);
         foreach (var (spec, _) in setup.ListSchedules(Coverage.AgreedSources(book)))
         {
@@ -153,6 +156,22 @@ internal static class PresetEndpoints
 
         notice.Say(plan.WarnIfUnprotected());
         return await ScheduleEndpoints.List(who, grains, previews);
+    }
+
+    private static ScheduleSpec? FindWeekly(ScheduleBook book, Requester who)
+    {
+        var updates = book.Schedules.Where(schedule => schedule is { Action: ScheduleAction.PatchGuests, IsNightly: false })
+            .Where(schedule => OneTime.Parse(schedule.When) is null && who.Sees(schedule)).ToArray();
+        var weekly = updates is [var only] ? only : updates.FirstOrDefault(schedule => schedule.Name is Setup.Guests);
+        return weekly is null ? null : ScheduleSpec.Of(weekly);
+    }
+
+    // The setup changes no existing schedule or protection, so what those lack is still an offer afterwards.
+    private static string? DescribeOpenOffers(GroupsState groups, ScheduleBook book)
+    {
+        var coverage = new Coverage([], groups.GuestSettings, book) { Protections = groups.Protections };
+        var titles = coverage.Offers.Where(offer => !offer.IsDeclined).Select(offer => offer.Title).ToArray();
+        return titles is [] ? null : $"These parts of the setup wait for your answer in nannyctl coverage: {string.Join("; ", titles)}.";
     }
 
     private static Setup ReadSetup(SetupRequest request, Setup usual, Dictionary<string, string[]> errors, TimeProvider clock)

@@ -53,6 +53,11 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
             next = next with { BlockBadVersions = next.BlockBadVersions ?? true };
         }
 
+        if (setup.HoldBlacklisted && isUpgraded)
+        {
+            next = next with { HoldBlacklisted = next.HoldBlacklisted ?? true };
+        }
+
         if (setup.Isolate && isUpgraded)
         {
             next = next with { Isolate = next.Isolate ?? true };
@@ -71,7 +76,8 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
     public async Task<ProblemHttpResult?> AcceptProtectionOffers(string[] accepted)
     {
         const string All = ProtectionScopes.Default;
-        var names = accepted.Intersect([OfferNames.Revert, OfferNames.BlockBadVersions, OfferNames.Isolate]).ToArray();
+        var names = accepted.Intersect([OfferNames.Revert, OfferNames.BlockBadVersions, OfferNames.HoldBlacklisted, OfferNames.Isolate])
+            .ToArray();
         if (names.Length is 0)
         {
             return null;
@@ -83,6 +89,7 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
         {
             Revert = names.Contains(OfferNames.Revert) ? true : stored.Revert,
             BlockBadVersions = names.Contains(OfferNames.BlockBadVersions) ? true : stored.BlockBadVersions,
+            HoldBlacklisted = names.Contains(OfferNames.HoldBlacklisted) ? true : stored.HoldBlacklisted,
             Isolate = names.Contains(OfferNames.Isolate) ? true : stored.Isolate,
         };
         var detail = string.Join("; ", names.Select(name => $"{name}: not set -> true"));

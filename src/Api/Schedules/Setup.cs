@@ -18,6 +18,7 @@ internal sealed record Setup
         Protect = true,
         Revert = true,
         BlockBadVersions = true,
+        HoldBlacklisted = true,
         Isolate = true,
         NightlySecurity = true,
         NodeSecurity = true,
@@ -29,6 +30,7 @@ internal sealed record Setup
 
     private const string Nodes = "hosts";
     private const string Reboots = "restarts";
+    private const string OnlyGuests = "proxmox_role=='guest'";
 
     /// <summary>The day of the guests' weekly update.</summary>
     public DayOfWeek Day { get; init; } = DayOfWeek.Sunday;
@@ -47,6 +49,9 @@ internal sealed record Setup
     /// <summary>True when <see cref="Protect"/> also keeps bad versions from unattended-upgrades.</summary>
     public bool BlockBadVersions { get; init; }
 
+    /// <summary>True when <see cref="Protect"/> also holds the packages that guests exclude from unattended-upgrades.</summary>
+    public bool HoldBlacklisted { get; init; }
+
     /// <summary>True when <see cref="Protect"/> also keeps clients out while an application is updated.</summary>
     public bool Isolate { get; init; }
 
@@ -64,6 +69,9 @@ internal sealed record Setup
 
     public bool RebootGuests { get; init; }
 
+    /// <summary>The existing schedule that updates guests, whose selection the reboots take; null for all guests.</summary>
+    public ScheduleSpec? Weekly { get; init; }
+
     /// <summary>True when <see cref="RebootGuests"/> includes the server's own guest.</summary>
     public bool RebootServer { get; init; }
 
@@ -80,6 +88,7 @@ internal sealed record Setup
     {
         Revert = Revert && !OfferNames.IsDeclined(OfferNames.Revert, book),
         BlockBadVersions = BlockBadVersions && !OfferNames.IsDeclined(OfferNames.BlockBadVersions, book),
+        HoldBlacklisted = HoldBlacklisted && !OfferNames.IsDeclined(OfferNames.HoldBlacklisted, book),
         Isolate = Isolate && !OfferNames.IsDeclined(OfferNames.Isolate, book),
         NightlySecurity = NightlySecurity && !OfferNames.IsDeclined(OfferNames.Nightly, book),
         RemoveOldKernels = RemoveOldKernels && !OfferNames.IsDeclined(OfferNames.OldKernels, book),
@@ -120,7 +129,12 @@ internal sealed record Setup
             var reboots = Create(Reboots, "reboot", $"every {ShiftDay(days)} at {later}").TurnOn(ScheduleSwitch.OldCode) with
             {
                 WindowMinutes = 180,
-                Filter = "proxmox_role=='guest'",
+                Tags = Weekly?.Tags,
+                Pools = Weekly?.Pools,
+                Names = Weekly?.Names,
+                Groups = Weekly?.Groups,
+                Clusters = Weekly?.Clusters,
+                Filter = Weekly?.Filter is { } filter ? $"{OnlyGuests}&&({filter})" : OnlyGuests,
             };
             var server = RebootServer ? "including" : "except";
             yield return (

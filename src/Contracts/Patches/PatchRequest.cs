@@ -264,9 +264,10 @@ public sealed record PatchRequest(string? AgentId = null, [property: Required] s
         {
             errors["protection.never_restart"] = ["These services are set for all, a group or a guest: PUT /api/protections/{scope}."];
         }
-        else if (Protection is { BlockBadVersions: not null })
+        else if (Protection is { BlockBadVersions: not null } or { HoldBlacklisted: not null })
         {
-            errors["protection.block_bad_versions"] = ["This is set for all, a group or a guest: PUT /api/protections/{scope}."];
+            var name = Protection.BlockBadVersions is null ? "hold_blacklisted" : "block_bad_versions";
+            errors[$"protection.{name}"] = ["This is set for all, a group or a guest: PUT /api/protections/{scope}."];
         }
         else if (Protection?.Problem() is var (field, cure))
         {

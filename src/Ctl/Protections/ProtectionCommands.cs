@@ -39,6 +39,10 @@ internal static class ProtectionCommands
             true, nameof(Protection.BlockBadVersions));
         fields.Flag("--no-block-bad-versions", "Don't block bad versions in the guest, even if a wider scope does.",
             false, nameof(Protection.BlockBadVersions));
+        fields.Flag("--hold-blacklisted", "Hold the packages that a guest excludes from unattended-upgrades.",
+            true, nameof(Protection.HoldBlacklisted));
+        fields.Flag("--no-hold-blacklisted", "Ignore the guest's Package-Blacklist, even if a wider scope doesn't.",
+            false, nameof(Protection.HoldBlacklisted));
         fields.Flag("--isolate", "Keep clients out while an application is updated, so that a bad version can be rolled back.",
             true, nameof(Protection.Isolate));
         fields.Flag("--no-isolate", "Update applications live, even if a wider scope isolates them.", false, nameof(Protection.Isolate));

@@ -137,7 +137,7 @@ public static class ServerAlerts
         }
 
         // A nightly run leaves out the guests that can't tell security updates from others, which may be all of them.
-        if (run is { Reason: null, Total: 0 } && (run.Unaffected > 0 || schedule.IsNightly))
+        if (run.Reason is null && (schedule.IsNightly ? run.Total == run.Postponed : run is { Total: 0, Unaffected: > 0 }))
         {
             return null;
         }

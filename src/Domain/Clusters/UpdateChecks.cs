@@ -55,6 +55,7 @@ public static class UpdateChecks
             .. (node.Guests ?? [])
                 .Where(guest => CanBeLookedAt(guest) && askAgainAt.GetValueOrDefault(guest.Vmid) <= now)
                 .Where(guest => IsDue(node, guest.Updates.Of(source), rhythm, now, time) || HasUnseenStart(guest, source)
+                    || MayBeRolledBack(guest.Seen.StartedAt, guest.Updates.Of(source), now)
                     || HasOtherSettings(guest.Updates, guest.Access, source) || wanted?.Contains(guest.Id) is true)
                 .OrderBy(guest => askAgainAt.GetValueOrDefault(guest.Vmid)).ThenBy(guest => guest.Updates.Of(source)?.Operation.Time)
                 .ThenBy(guest => guest.Vmid)
@@ -78,6 +79,7 @@ public static class UpdateChecks
         node is { Agent: not null, Status: NodeStatus.Online, Policy: not UpdatePolicy.Ignored }
         && (isMachine || node.Host?.RunningTasks is []) && askAgainAt <= now
         && (IsDue(node, node.Updates.Of(source), rhythm, now, time) || HasUnseenStart(node, source)
+            || (isMachine && MayBeRolledBack(node.Host?.BootedAt, node.Updates.Of(source), now))
             || HasOtherSettings(node.Updates, node.Access, source) || wanted?.Contains(node.Agent.Value.Value) is true);
 
     /// <summary>True when what has ended makes a check of images or applications due, so that it need not wait for a report.</summary>
@@ -101,6 +103,10 @@ public static class UpdateChecks
 
     private static bool HasUnseenStart(NodeView node, string source) =>
         UpdateSourceKind.Of(source).RestartsServices && IsUnseenSince(node.Host?.BootedAt, node.Patches, node.MachineStatus);
+
+    // Every rollback or restore in Proxmox VE ends with a start.
+    private static bool MayBeRolledBack(DateTimeOffset? start, PatchState? check, DateTimeOffset now) =>
+        check is { Failure: null } && start > check.At && now - check.InstalledAt <= PatchState.RecentUpdate;
 
     // Where no agent can tell what runs since a start, a check can.
     private static bool IsUnseenSince(DateTimeOffset? start, PatchState? check, MachineStatus? judged) =>

@@ -29,6 +29,9 @@ public sealed record GuestState
 /// <param name="Failure">Why it could not tell; null when it could.</param>
 public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending, bool? RebootRequired, Refusal? Failure)
 {
+    /// <summary>For how long the owner's undoing of an update is taken as a decision: a week, and a day for a late run.</summary>
+    public static readonly TimeSpan RecentUpdate = TimeSpan.FromDays(8);
+
     /// <summary>The restart since which nobody has looked, where <see cref="RebootRequired"/> is null because of it; null when there was none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public JobId? RestartedBy { get; init; }
@@ -51,6 +54,14 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     /// <summary>Why fixes can't arrive, as the last run that came to its end found; null when they can.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Refusal>? Gaps { get; init; }
+
+    /// <summary>True when that run found no repository that tells security updates from others; null when it did not say.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? MarksNoFixes { get; init; }
+
+    /// <summary>True when that run found an installed package that is excluded from unattended-upgrades.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasPackageBlacklist { get; init; }
 
     /// <summary>The services that ran old code at that time; null when it could not tell.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

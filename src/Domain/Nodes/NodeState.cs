@@ -89,6 +89,7 @@ public sealed record OutboxEntry(Job Job, OperationRecord Operation, JobOutcome?
             Exclusions = Asked!.Exclusions,
             HeldVersions = null,
             BlockedVersions = null,
+            UsesPackageBlacklist = false,
             Protection = null,
             DownloadsFirst = false,
             SaveDays = null,

@@ -47,6 +47,18 @@ public sealed record PatchFindings(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Refusal>? Gaps { get; init; }
 
+    /// <summary>Those warnings that a run's report repeats, such as an interrupted job; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Refusal>? Notices { get; init; }
+
+    /// <summary>True when no repository tells security updates from others; null when the script does not say.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? MarksNoFixes { get; init; }
+
+    /// <summary>True when the machine excludes an installed package from unattended-upgrades.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasPackageBlacklist { get; init; }
+
     /// <summary>Security updates that were asked for and can not be installed; null for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? SecurityLeftOpen { get; init; }
@@ -197,6 +209,9 @@ public sealed record PatchFindings(
         ServicesRestarted = Names(document.ServicesRestarted),
         ServicesFailed = Names(document.ServicesFailed),
         Gaps = document.Gaps is null or [] ? null : [.. document.Gaps.Take(MostGaps).Select(Sound)],
+        Notices = document.Notices is null or [] ? null : [.. document.Notices.Take(MostGaps).Select(Sound)],
+        MarksNoFixes = document.MarksNoFixes,
+        HasPackageBlacklist = document.HasPackageBlacklist is true,
         SecurityLeftOpen = Names(document.SecurityLeftOpen),
         NewConfigFiles = Names(document.NewConfigFiles),
         KeptBackSecurity = Names(document.KeptBackSecurity),
@@ -354,6 +369,9 @@ internal sealed record ScriptDocument(
     IReadOnlyList<string>? ServicesRestarted,
     IReadOnlyList<string>? ServicesFailed,
     IReadOnlyList<Refusal>? Gaps,
+    IReadOnlyList<Refusal>? Notices,
+    bool? MarksNoFixes,
+    bool? HasPackageBlacklist,
     IReadOnlyList<string>? SecurityLeftOpen,
     IReadOnlyList<string>? NewConfigFiles,
     IReadOnlyList<string>? KeptBackSecurity,

@@ -78,12 +78,13 @@ public static class ProtectionScopes
         return [.. names.Distinct().Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>Resolves <see cref="Protection.BlockBadVersions"/>; null where no scope says. Among groups, off wins.</summary>
-    public static bool? BlocksBadVersions(IReadOnlyDictionary<string, Protection> scopes, Target target, IEnumerable<string> groups)
+    /// <summary>Resolves a switch that <see cref="Protection.Over"/> drops; null where no scope says. Among groups, off wins.</summary>
+    public static bool? ResolveSwitch(
+        IReadOnlyDictionary<string, Protection> scopes, Target target, IEnumerable<string> groups, Func<Protection, bool?> read)
     {
         return Read(GuestOf(target) ?? target.Id) ?? groups.Min(name => Read(Group + name)) ?? Read(Default);
 
-        bool? Read(string scope) => scopes.GetValueOrDefault(scope)?.BlockBadVersions;
+        bool? Read(string scope) => scopes.TryGetValue(scope, out var protection) ? read(protection) : null;
     }
 
     /// <summary>Gives an update the protection that holds for its target, or refuses it where a required one can't be had.</summary>

@@ -106,6 +106,18 @@ public static class RollbackHolds
             : null;
     }
 
+    /// <summary>The hold for the versions of an update that a task has found to be undone: see <see cref="OwnerRollbacks"/>.</summary>
+    internal static ExceptionRecord OfOwner(
+        Dictionary<string, string> versions, OperationRecord task, OperationRecord update, DateTimeOffset now) =>
+        Holding(versions, task, [task], now)! with
+        {
+            Id = ExceptionId.Parse(task.Id.Derive("undone").Value),
+            IsOfRevert = false,
+            Cause = HoldCause.RolledBack,
+            Reason = $"Update {update.Id} was undone outside NannyOrleans",
+            CreatedBy = OperationRecord.AutomaticCheck,
+        };
+
     /// <summary>The hold for all packages of an update. Agents remember this one: a restored server may lack earlier updates.</summary>
     public static ExceptionRecord? OfAll(OperationRecord update, DateTimeOffset now) =>
         Holding(VersionsOf([update], []), update, [update], now);

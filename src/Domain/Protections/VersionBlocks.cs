@@ -25,6 +25,17 @@ public static class VersionBlocks
         return pins.Length is 0 ? entry : entry with { Job = job with { BlockedVersions = pins } };
     }
 
+    /// <summary>The other direction: has a job hold the packages that the machine excludes from unattended-upgrades.</summary>
+    public static OutboxEntry UseBlacklist(OutboxEntry entry)
+    {
+        if (entry.Operation.IsOfHost || entry.Job is not PatchJob { Source: null } job)
+        {
+            return entry;
+        }
+
+        return entry with { Job = job with { UsesPackageBlacklist = true } };
+    }
+
     /// <summary>True when a task may have removed a bad version that isn't blocked yet.</summary>
     public static bool MayBeOutdatedBy(OperationRecord ended) =>
         ended.Work is WorkKind.Revert || ended.Evidence is { RolledBack: true } or { Repair.Reverted: [_, ..] };

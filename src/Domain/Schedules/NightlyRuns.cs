@@ -1,4 +1,6 @@
 using NannyOrleans.Domain.Groups;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Targets;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 
@@ -13,13 +15,43 @@ public static class NightlyRuns
     /// <summary>Its window opens this long before the time of the weekly runs, and ends at that time, so they never overlap.</summary>
     public static readonly TimeSpan Lead = TimeSpan.FromHours(2);
 
-    /// <summary>False for a guest on which the run could only fail or be skipped, every night. The weekly run covers those.</summary>
-    internal static bool CanUpdate(Schedule schedule, FleetMember member)
+    /// <summary>The code of a guest that a nightly run lists as skipped, but that needs nobody's attention.</summary>
+    public const string LeftOut = "not-nightly";
+
+    /// <summary>Says why the run leaves out a guest on which it could only fail or be skipped, every night; null for any other.</summary>
+    internal static Refusal? ExplainLeftOut(Schedule schedule, FleetMember member)
     {
+        if (!schedule.IsNightly)
+        {
+            return null;
+        }
+
+        var machine = member.Target;
         var row = member.Rows[0];
-        var marksNoSecurityUpdates = row.PlatformFamily is "alpine" or "arch" || row is { PendingUpdates: > 0, SecurityUpdates: null };
-        var staysStopped = member.Target.Guest?.Status is GuestStatus.Stopped && !schedule.Patch.StartStopped;
-        return row.UpdateStatus is not null && !marksNoSecurityUpdates && !staysStopped;
+        if (machine.Policy.Refuse(member.Name, changes: true, isUnattended: true) is { } byPolicy)
+        {
+            return byPolicy;
+        }
+
+        if (machine.Guest?.Status is GuestStatus.Stopped && !schedule.Patch.StartStopped)
+        {
+            return new(LeftOut, $"{member.Name} is not running.");
+        }
+
+        if (row.UpdateStatus is null)
+        {
+            return new(LeftOut, PatchRoutes.Of(machine).Refusal?.Message ?? $"{member.Name} can't be checked for updates.");
+        }
+
+        // Custom scripts and the checks of earlier releases don't say, so there an unknown count has to stand for it.
+        var marksNoFixes = (machine.Guest?.Updates ?? machine.Node.Updates).Patches?.MarksNoFixes
+            ?? row is { PendingUpdates: > 0, SecurityUpdates: null };
+        if (marksNoFixes || row.PlatformFamily is "alpine" or "arch")
+        {
+            return new(LeftOut, "Its repositories don't tell security updates from others, so it waits for the run with all updates.");
+        }
+
+        return null;
     }
 
     /// <summary>Refuses a guest whose host would remove the weekly restore point, and make a backup every night.</summary>

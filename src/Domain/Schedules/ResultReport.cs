@@ -16,6 +16,7 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
         $"update_status!=null&&(update_failure=='{JobCode.ProbeFailed}'||update_failure=='{JobCode.WorseAfterRun}')";
 
     private const int MaxHeldNames = 6;
+    private const string JobInterrupted = "job-interrupted";
     private const string Recovered = "It failed its health checks, and is no longer marked as down.";
 
     private readonly ILookup<string, ExceptionRecord> holdsByMachine =
@@ -88,6 +89,18 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
             return $"{occasion} are running";
         }
 
+        var notices = runs.SelectMany(run => run.Targets).SelectMany(target => target.Notices ?? [], (target, notice) => (target, notice));
+        var withNotices = notices.ToLookup(found => found.notice.Code is JobInterrupted, found => found.target.Name);
+        if (withNotices.Contains(true))
+        {
+            return $"{occasion} may have interrupted a job on {ReportLines.ListNames(withNotices[true], 3)}";
+        }
+
+        if (withNotices.Contains(false))
+        {
+            return $"{occasion} ended with a note about {ReportLines.ListNames(withNotices[false], 3)}";
+        }
+
         if (byTopic.Contains(ReportTopic.Updated) || byTopic.Contains(ReportTopic.Rebooted))
         {
             return byTopic.Contains(ReportTopic.Skipped) ? $"{occasion} were partly skipped" : $"{occasion} went well";
@@ -146,8 +159,16 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
             .Where(target => target.Reason?.Code is not (null or "not-running" or "not-covered" or "requires-agent"))
             .GroupBy(target => target.Reason!.Message, target => target.Name)
             .Select(alike => ReportLines.Create(ReportTopic.Skipped, alike, alike.Key));
-        return [.. targets.Select(target => DescribeTrouble(run, target)).OfType<ReportLine>(), .. afterRun, .. rebooted, .. skipped];
+        var troubles = targets.Select(target => DescribeTrouble(run, target)).OfType<ReportLine>();
+        return [.. troubles, .. afterRun, .. targets.SelectMany(DescribeNotices), .. rebooted, .. skipped];
     }
+
+    // They have no topic of their own, because released clients can't read a new one.
+    private static IEnumerable<ReportLine> DescribeNotices(RunTarget target) => (target.Notices ?? []).Select(notice =>
+    {
+        var topic = notice.Code is JobCode.RestartPostponed or "update-undone" ? ReportTopic.Skipped : ReportTopic.Updated;
+        return ReportLines.Create(topic, [target.Name], notice.Message);
+    });
 
     private ReportLine? DescribeTrouble(ScheduleRun run, RunTarget target)
     {

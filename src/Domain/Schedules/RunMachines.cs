@@ -16,12 +16,12 @@ public static class RunMachines
     ];
 
     /// <summary>
-    /// True for a machine that is left out by its policy or because its agent only watches, and for applications that are too new or
-    /// whose commands are not allowed.
+    /// True for a machine that is left out by its policy, because its agent only watches or because a nightly run can't update it, and
+    /// for applications that are too new or whose commands are not allowed.
     /// </summary>
     public static bool IsNotAllowed(RunTarget target) => target.Status is TargetStatus.Skipped && target.Reason?.Code switch
     {
-        JobCode.WatchOnly or UpdatePolicies.RefusalCode or MinimumAge.RefusalCode => true,
+        JobCode.WatchOnly or UpdatePolicies.RefusalCode or MinimumAge.RefusalCode or NightlyRuns.LeftOut => true,
         JobCode.CommandsNotAllowed => UpdateSourceKind.Of(target.Source).NeedsCommands,
         _ => false,
     };

@@ -30,7 +30,12 @@ public static class RunOutcomes
             }
 
             // Without a ledger, an update with a second round of probes counts as watched. Its schedule asks soon.
-            target = target with { Outcome = UpdateLedger.OutcomeOf(installation, new(null, null)), Repair = DescribeRepair(installation) };
+            target = target with
+            {
+                Outcome = UpdateLedger.OutcomeOf(installation, new(null, null)),
+                Repair = DescribeRepair(installation),
+                Notices = installation.Evidence is { RolledBack: true } ? null : installation.Findings?.Notices,
+            };
             if (target.Status is not TargetStatus.Succeeded || installation.Findings is not { } found)
             {
                 return target;

@@ -57,6 +57,27 @@ public static class RunTargets
         return [.. targets, .. unreadHosts];
     }
 
+    /// <summary>Lists the guests that a nightly run leaves out, except ignored ones, as skipped targets with the reason.</summary>
+    public static IEnumerable<RunTarget> ListLeftOut(Schedule schedule, IReadOnlyList<FleetMember> fleet)
+    {
+        var filter = FilterOf(schedule);
+        foreach (var member in fleet.Where(member => member.IsIn(schedule.Clusters) && member.Target.Policy is not UpdatePolicy.Ignored))
+        {
+            if (NightlyRuns.ExplainLeftOut(schedule, member) is { } reason
+                && IsMeant(schedule, member) && IsChosen(schedule, filter, member))
+            {
+                var machine = member.Target;
+                var target = new RunTarget(machine.Id, member.Name, new(machine.Cluster, machine.Node.Name))
+                {
+                    Vmid = machine.Guest?.Vmid,
+                    Around = machine.Machine?.Vm?.Cluster,
+                    Groups = member.Groups,
+                };
+                yield return target.Skip(reason);
+            }
+        }
+    }
+
     /// <summary>
     /// Gives each target its last moment to begin, and skips those that would not be over by the window's end or by a freeze.
     /// </summary>
@@ -89,7 +110,7 @@ public static class RunTargets
     {
         var changes = schedule.Action is not ScheduleAction.Check;
         return member.Target.Policy.Refuse(member.Name, changes, isUnattended: true) is null
-            && (!schedule.IsNightly || NightlyRuns.CanUpdate(schedule, member));
+            && NightlyRuns.ExplainLeftOut(schedule, member) is null;
     }
 
     private static bool IsChosen(Schedule schedule, Func<AgentRow, bool>? filter, FleetMember member) =>

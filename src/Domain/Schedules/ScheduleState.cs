@@ -172,6 +172,10 @@ public sealed record RunTarget(string Id, string Name, NodeKey Via)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Repair { get; init; }
 
+    /// <summary>The warnings of its update that the report repeats, such as an interrupted job; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Refusal>? Notices { get; init; }
+
     /// <summary>Whether the plan expects a node to reboot; null without a forecast.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RestartOutlook? RebootOutlook { get; init; }

@@ -273,6 +273,14 @@ public sealed class Coverage
                 OfferNames.BlockBadVersions, "Block bad versions in unattended-upgrades", "all guests (block of bad versions)", [Allows]);
         }
 
+        if (ListIgnoredBlacklists() is [_, ..] withBlacklist)
+        {
+            var allows = $"The packages in Unattended-Upgrade::Package-Blacklist are held in {Names(withBlacklist)}, and in each later "
+                + "guest. They get no updates, not even security fixes, until you remove them from that list. It needs a current agent.";
+            var found = $"{Wording.Count(withBlacklist.Length, "guest")} (exclusions in unattended-upgrades)";
+            yield return new(OfferNames.HoldBlacklisted, "Hold what unattended-upgrades excludes", found, [allows]);
+        }
+
         if (LacksIsolation)
         {
             const string Allows = "While a vendor's package, an image or a helper script brings a new version, the guest is cut off from "
@@ -312,6 +320,21 @@ public sealed class Coverage
                 + "Proxmox documents only full upgrades.";
             yield return new(OfferNames.NodeSecurity, Title, "all nodes (Debian's security fixes every night)", [allows]);
         }
+    }
+
+    private FleetMember[] ListIgnoredBlacklists()
+    {
+        if (Protections is null || AnswerTo(OfferNames.HoldBlacklisted) is true)
+        {
+            return [];
+        }
+
+        return [.. guests.Where(member => HasBlacklist(member.Target) && !IsDecided(member))];
+
+        static bool HasBlacklist(Target guest) => (guest.Guest?.Updates ?? guest.Node.Updates).Patches?.HasPackageBlacklist is true;
+
+        bool IsDecided(FleetMember member) =>
+            ProtectionScopes.ResolveSwitch(Protections, member.Target, member.Groups, protection => protection.HoldBlacklisted) is not null;
     }
 
     private bool IsUndecidedVm(FleetMember member)

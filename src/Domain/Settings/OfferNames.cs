@@ -15,6 +15,9 @@ public static class OfferNames
     /// <summary>The apt pins that keep bad versions from unattended-upgrades.</summary>
     public const string BlockBadVersions = "block_bad_versions";
 
+    /// <summary>The holds on packages that guests exclude from unattended-upgrades.</summary>
+    public const string HoldBlacklisted = "hold_blacklisted";
+
     /// <summary>The isolation of guests while their applications are updated.</summary>
     public const string Isolate = "isolate";
 
@@ -48,7 +51,7 @@ public static class OfferNames
 
     /// <summary>All offers.</summary>
     public static IEnumerable<string> All =>
-        [.. OfFindings, ServerReboot, Revert, BlockBadVersions, Isolate, OldKernels, BadKernels, Nightly, NodeSecurity];
+        [.. OfFindings, ServerReboot, Revert, BlockBadVersions, HoldBlacklisted, Isolate, OldKernels, BadKernels, Nightly, NodeSecurity];
 
     /// <summary>
     /// Works out what a yes without names means. It accepts the open offers and leaves the declined ones off. The exception is an owner

@@ -187,6 +187,8 @@ public static partial class UpdateLedger
             return summary with
             {
                 Gaps = found.Gaps,
+                MarksNoFixes = found.MarksNoFixes,
+                HasPackageBlacklist = found.HasPackageBlacklist,
                 OldServices = found.ServicesToRestart,
                 NewConfigFiles = found.NewConfigFiles,
                 System = found.System,
@@ -204,6 +206,8 @@ public static partial class UpdateLedger
         return summary with
         {
             Gaps = known?.Gaps,
+            MarksNoFixes = ended.Failure?.Code is "no-advisories" ? true : known?.MarksNoFixes,
+            HasPackageBlacklist = known?.HasPackageBlacklist is true,
             OldServices = oldServices,
             NewConfigFiles = known?.NewConfigFiles,
             System = known?.System,

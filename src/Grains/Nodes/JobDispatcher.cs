@@ -16,6 +16,7 @@ internal sealed class JobDispatcher(
     VmUpdateCoordinator vmUpdates,
     ScriptCompatibility scripts,
     JobHolds holds,
+    OwnerRollbackHolds ownerRollbacks,
     JobProtection protection,
     ManifestSharing manifests,
     DispatchTimer retry,
@@ -88,7 +89,8 @@ internal sealed class JobDispatcher(
                 return null;
             }
 
-            var job = await manifests.AddKnownManifests(await protection.Complete(withHolds), withHolds);
+            var completed = await ownerRollbacks.AddRecentVersions(await protection.Complete(withHolds), withHolds.Operation);
+            var job = await manifests.AddKnownManifests(completed, withHolds);
 
             // Opening it here too repairs a crash between storing the job and opening its operation, before anything runs.
             if (job is not null && !isOpened)

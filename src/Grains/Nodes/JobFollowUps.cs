@@ -18,6 +18,7 @@ internal sealed class JobFollowUps(
     AgentConnection connection,
     BadUpdateHolds holds,
     HoldReleases releases,
+    OwnerRollbackHolds ownerRollbacks,
     VmUpdateSteps vmSteps,
     Func<OutboxEntry, Task> enqueue,
     IPackageLists lists,
@@ -80,7 +81,8 @@ internal sealed class JobFollowUps(
     public async Task HandleResult(OutboxEntry entry, OperationRecord ended)
     {
         await releases.ReleaseAfterTask(ended);
-        if (HeldVersions.NeedsRoutineCheck(ended) && await grains.PrepareHoldCheck(settings, ended, clock.GetUtcNow()) is { } holdCheck)
+        var needsCheck = await ownerRollbacks.HoldIfUndone(ended) || HeldVersions.NeedsRoutineCheck(ended);
+        if (needsCheck && await grains.PrepareHoldCheck(settings, ended, clock.GetUtcNow()) is { } holdCheck)
         {
             await enqueue(holdCheck);
         }

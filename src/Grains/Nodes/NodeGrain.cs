@@ -68,6 +68,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
         // Holds
         var badUpdateHolds = new BadUpdateHolds(grains, clock, logger);
         releases = new(ledgers, grains);
+        var ownerRollbacks = new OwnerRollbackHolds(ledgers, grains, clock);
         rollbackGate = new(store, inventory, data, grains, clock, logger);
 
         // Recording results
@@ -75,7 +76,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
         var vmSteps = new VmUpdateSteps(store, connection, retry, grains, clock);
         var rebootChecks = new HostRebootChecks(store, inventory, grains, clock);
         var followUps = new JobFollowUps(
-            inventory, ledgers, connection, badUpdateHolds, releases, vmSteps, Enqueue, lists, settings, grains, clock);
+            inventory, ledgers, connection, badUpdateHolds, releases, ownerRollbacks, vmSteps, Enqueue, lists, settings, grains, clock);
         var protection = new JobProtection(key, inventory, ledgers, settings, providers, grains);
         results = new(store, ledgers, badUpdateHolds, manifests, vmSteps, rebootChecks, followUps, protection, grains, logger);
         rollbackRecovery = new(store, inventory, badUpdateHolds, results, grains, clock, logger);
@@ -88,8 +89,8 @@ internal sealed class NodeGrain : Grain, INodeGrain
         var vmUpdates = new VmUpdateCoordinator(store, inventory, connection, vmSteps, results, retry, grains, clock);
         forwarder = new(store, results, grains, logger);
         dispatcher = new(
-            store, connection, abandoned, forwarder, rules, vmUpdates, scripts, holds, protection, manifests, retry, options.Value,
-            instruments, grains, logger);
+            store, connection, abandoned, forwarder, rules, vmUpdates, scripts, holds, ownerRollbacks, protection, manifests, retry,
+            options.Value, instruments, grains, logger);
 
         // Handling calls
         queue = new(store, inventory, connection, scripts, holds, rebootChecks, dispatcher, results, options.Value, grains, clock);

@@ -389,11 +389,14 @@ public static class OperationStart
         }
 
         var held = PatchEntries.Merge(DownloadRequests.WithDownloadFirst(entry, target), rules.Holds, rules.Groups.Rules.Holds(groups));
-        if (held.IsRefused || ProtectionScopes.BlocksBadVersions(rules.Groups.Protections, target, groups) is not true)
+        if (held.IsRefused)
         {
             return held;
         }
 
-        return VersionBlocks.AddTo(held.Value);
+        entry = IsOn(protection => protection.HoldBlacklisted) ? VersionBlocks.UseBlacklist(held.Value) : held.Value;
+        return IsOn(protection => protection.BlockBadVersions) ? VersionBlocks.AddTo(entry) : entry;
+
+        bool IsOn(Func<Protection, bool?> read) => ProtectionScopes.ResolveSwitch(rules.Groups.Protections, target, groups, read) is true;
     }
 }

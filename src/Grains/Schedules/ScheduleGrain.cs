@@ -285,7 +285,7 @@ internal sealed partial class ScheduleGrain(
             return chosen.Refusal;
         }
 
-        var targets = RunTargets.Of(schedule, chosen.Value, fleet, durations);
+        RunTarget[] targets = [.. RunTargets.Of(schedule, chosen.Value, fleet, durations), .. RunTargets.ListLeftOut(schedule, fleet)];
         var scopes = (await GrainFactory.GetGrain<IGroupsGrain>(0).All()).Protections;
         return new RunProtection(schedule, fleet, scopes).Skip(targets);
     }

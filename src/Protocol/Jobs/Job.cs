@@ -112,6 +112,21 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? BlockedVersions { get; init; }
 
+    /// <summary>
+    /// The versions that recent updates have installed, as <c>name=version</c>; null for none. The script leaves out any that is pending
+    /// again, because its owner has undone it. An older agent ignores it.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? RecentVersions { get; init; }
+
+    /// <summary>Whether the packages that the machine excludes from unattended-upgrades are held. An older agent ignores it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool UsesPackageBlacklist { get; init; }
+
+    /// <summary>For how long one run of the script waits for the machine's own jobs (<c>NANNY_JOB_WAIT</c>). The agent sets it.</summary>
+    [JsonIgnore]
+    public int? JobWaitSeconds { get; init; }
+
     /// <summary>True for repairs and watch-only checks, which must not change the apt pins that block bad versions.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepsBlocks { get; init; }
@@ -248,6 +263,7 @@ public abstract record PatchJob(JobId Id, int TimeoutSeconds, PatchMode Mode, IR
         Exclusions = [],
         Versions = null,
         HeldVersions = null,
+        RecentVersions = null,
         KeepsBlocks = true,
         SaveDays = null,
     };

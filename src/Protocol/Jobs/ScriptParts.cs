@@ -4,7 +4,10 @@ namespace NannyOrleans.Protocol.Jobs;
 public static class ScriptParts
 {
     private static readonly string[] OfPackages =
-        ["common.sh", "services.sh", "service-kinds.sh", "package-list.sh", "downloads.sh", "held-versions.sh"];
+    [
+        "common.sh", "services.sh", "service-kinds.sh", "running-jobs.sh", "stopped-services.sh", "edited-units.sh", "package-list.sh",
+        "downloads.sh", "held-versions.sh",
+    ];
 
     private static readonly string[] OfReverts =
     [
@@ -60,7 +63,8 @@ public static class ScriptParts
             "common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh", "written-files.sh", "image-reverts.sh",
             "external-data.sh", name,
         ],
-        "application-update.sh" => ["common.sh", "applications.sh", "helper-script.sh", "helper-sources.sh", "helper-states.sh", name],
+        "application-update.sh" =>
+            ["common.sh", "applications.sh", "stopped-services.sh", "helper-script.sh", "helper-sources.sh", "helper-states.sh", name],
         _ => [.. OfPackages, name],
     };
 }

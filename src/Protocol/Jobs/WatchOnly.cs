@@ -76,6 +76,8 @@ public static class WatchOnly
             Autoremove = job.Autoremove,
             Versions = job.Versions,
             HeldVersions = job.HeldVersions,
+            RecentVersions = job.RecentVersions,
+            UsesPackageBlacklist = job.UsesPackageBlacklist,
             KeepsBlocks = job.KeepsBlocks,
             Manifests = job.Manifests,
             KnownPackages = job.KnownPackages,

@@ -29,6 +29,10 @@ public sealed record Protection
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? BlockBadVersions { get; init; }
 
+    /// <summary>Whether the packages in a guest's Package-Blacklist for unattended-upgrades are held; off where no scope says.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? HoldBlacklisted { get; init; }
+
     /// <summary>Whether a guest is cut off from its clients while an application gets a new version; off where no scope says.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Isolate { get; init; }
@@ -103,8 +107,8 @@ public sealed record Protection
         snapshot.At + update.GetValueOrDefault() + ProbeTime() + TimeSpan.FromMinutes(RollbackMinutes ?? 15);
 
     /// <summary>
-    /// Fills what is left out from a wider scope. <see cref="NeverRestart"/> and <see cref="BlockBadVersions"/> are dropped, because a job
-    /// has its own lists for them.
+    /// Fills what is left out from a wider scope. <see cref="NeverRestart"/>, <see cref="BlockBadVersions"/> and
+    /// <see cref="HoldBlacklisted"/> are dropped, because a job has its own fields for them.
     /// </summary>
     public Protection Over(Protection wider) => new()
     {

@@ -20,6 +20,7 @@ public static class NewerSettings
         { KeepBackups: not null } => await grains.RefusedByOlderRelease("Setting keep_backups"),
         { Revert: not null } => await grains.RefusedByOlderRelease("Setting revert"),
         { BlockBadVersions: not null } => await grains.RefusedByOlderRelease("Setting block_bad_versions"),
+        { HoldBlacklisted: not null } => await grains.RefusedByOlderRelease("Setting hold_blacklisted"),
         { Isolate: not null } => await grains.RefusedByOlderRelease("Setting isolate"),
         _ => null,
     };

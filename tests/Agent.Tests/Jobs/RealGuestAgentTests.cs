@@ -268,7 +268,8 @@ public sealed class RealGuestAgentTests(GuestAgentVm vm) : IClassFixture<GuestAg
     {
         string[] parts =
         [
-            "common", "services", "service-kinds", "package-list", "downloads", "held-versions", "apt-holds",
+            "common", "services", "service-kinds", "running-jobs", "stopped-services", "edited-units", "package-list", "downloads",
+            "held-versions", "apt-holds",
             "apt-commands", "apt-sources", "apt-install", "apt-security", "apt-removals", "apt-passwords", "apt-list", "apt-update",
         ];
         return string.Concat(parts.Select(part => File.ReadAllText($"{AppContext.BaseDirectory}Scripts/{part}.sh")));

@@ -54,7 +54,8 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
             ],
             (await Export())["schedules"]!.AsArray().Select(spec => $"{spec!["when"]} {spec["options"]!.ToJsonString()}"));
         Assert.Equal(
-            """[{"scope":"default","method":"snapshot-or-backup","revert":true,"block_bad_versions":true,"isolate":true}]""",
+            """[{"scope":"default","method":"snapshot-or-backup","revert":true,"block_bad_versions":true,"hold_blacklisted":true,"""
+                + "\"isolate\":true}]",
             await Export("protections"));
         Assert.Empty((await ListOffers()).Except(["vm", "application"]));
         Assert.Empty(Read<SetupView>((await Admin.PostLikeCurl(Route, "{}")).Is(200)).Changes);

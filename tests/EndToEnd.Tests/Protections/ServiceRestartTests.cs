@@ -46,6 +46,10 @@ public sealed class ServiceRestartTests : IAsyncLifetime
     public Task What_would_not_come_back_is_left_alone_and_a_passphrase_is_no_reason_for_a_rollback() =>
         Play(JobSupervisorAndPassphrase, PassphraseThatNothingShows, StartThatNeedsAPerson);
 
+    [Fact]
+    [Long]
+    public Task What_the_owner_has_stopped_started_or_undone_is_respected() => Play(StoppedServices, NightlyDump, RollbackByOwner);
+
     private async Task Play(params Func<int, Task>[] stories)
     {
         Cluster.NeedContainers();
@@ -59,6 +63,56 @@ public sealed class ServiceRestartTests : IAsyncLifetime
             return await Record.ExceptionAsync(() => story(vmid));
         }));
         Assert.True(Array.TrueForAll(faults, fault => fault is null), string.Join("\n\n", faults.OfType<Exception>()));
+    }
+
+    private async Task StoppedServices(int vmid)
+    {
+        const string Units = "postgresql postgresql@17-main nginx ssh";
+        await Inside(vmid, $"real postgresql 5432; systemctl stop {Units}; again postgresql-17; again nginx; again openssh-server");
+
+        var update = await lab.Ends(Update(vmid), null);
+
+        Assert.Equal(3, update["packages"]!.AsArray().Count);
+        Assert.Equal("inactive", (await Inside(vmid, $"systemctl is-active {Units} | sort -u")).Trim());
+    }
+
+    // The package's own restart would cut the dump off, so the installation itself has to wait.
+    private async Task NightlyDump(int vmid)
+    {
+        await Inside(vmid, """
+            real postgresql 5432; again libssl3t64; again postgresql-17
+            runuser -u postgres -- psql -qc "create table t as select n, 'row ' || md5(n::text) from generate_series(1, 200000) n"
+            echo 'while (<>) { print; select undef, undef, undef, 0.2 unless $. % 1000 }' >/opt/slowly
+            echo '* * * * * postgres mkdir /tmp/once && pg_dump postgres | perl /opt/slowly >/tmp/dump' >/etc/cron.d/dump
+            until [ -s /tmp/dump ]; do sleep 1; done
+            """);
+        await lab.Send(HttpMethod.Post, "schedules", $$$"""
+            {"name":"dump","action":"patch-guests","when":"0 0 1 1 *","filter":"proxmox_vmid=={{{vmid}}}",
+            "options":{"restart_services":true}}
+            """);
+
+        var path = $"/api/schedules/dump/runs/{(await lab.Send(HttpMethod.Post, "schedules/dump/runs", "{}"))["id"]}";
+        var run = await lab.Server.Until(() => lab.Server.Get(path), one => one["run"]!["ended_at"] is not null, "the run");
+
+        Assert.EndsWith("updates went well", $"{run["report"]!["title"]}");
+        Assert.Equal("200000", (await Inside(vmid, "grep -c 'row ' /tmp/dump")).Trim());
+        Assert.DoesNotContain("postgresql@17-main", await Judge(vmid));
+    }
+
+    private async Task RollbackByOwner(int vmid)
+    {
+        await lab.Put($"{vmid}", """{"keep_days":3}""");
+        await Inside(vmid, "again logrotate");
+        var first = await lab.Ends(Update(vmid), null);
+        await lab.Pct("rollback", $"{vmid}", $"{first["evidence"]!["snapshot"]!["name"]}");
+        await lab.Pct("start", $"{vmid}");
+        await Inside(vmid, "await sh -c 'systemctl is-system-running 2>&1 | grep -qE \"running|degraded\"'; again tzdata");
+
+        var second = await lab.Ends(Update(vmid), null);
+
+        Assert.Equal(["tzdata"], second["packages"]!.AsArray().Select(package => $"{package!["name"]}"));
+        var holds = await lab.Server.Until(() => Holds(vmid), holds => holds.Count > 0, "the hold");
+        Assert.Contains("was undone outside NannyOrleans", $"{Assert.Single(holds)}");
     }
 
     private async Task NamedRestartedAndGone(int vmid)

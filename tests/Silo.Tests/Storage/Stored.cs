@@ -196,6 +196,9 @@ internal static partial class Stored
             Tried = ["application:wiki"],
             Traits = [new("shop", "2", "shop") { Security = true, Runs = ["unit shop.service"], SetsKernel = true, HalfInstalled = true }],
             Gaps = [new("no-security-archive", "Add it.")],
+            Notices = [new("job-interrupted", "Check its result.")],
+            MarksNoFixes = true,
+            HasPackageBlacklist = true,
             SecurityLeftOpen = ["libtls"],
             KeptBackSecurity = ["libtls"],
             NewConfigFiles = ["/etc/shop.conf.dpkg-dist"],
@@ -248,6 +251,8 @@ internal static partial class Stored
         ],
         Last = new(Running.Id, Noon, Noon.AddSeconds(1)),
         Gaps = [new("no-security-archive", "Add it.")],
+        MarksNoFixes = true,
+        HasPackageBlacklist = true,
         OldServices = ["nginx"],
         NewConfigFiles = ["/etc/shop.conf.dpkg-dist"],
         System = new("debian", "13"),
@@ -348,6 +353,15 @@ internal static partial class Stored
             MembershipKey = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=",
             Nodes = [new(Node, Agent, "pve1.lan", Said)],
             Guests = [new(new(100), Said, Patches) { OtherSources = OtherSources, ReplacedBy = new(101), AwaitsSuccessor = true }],
+            Identities =
+            [
+                new(new(100), GuestType.Qemu, "web", "bc:24:11:00:00:01")
+                {
+                    Uuid = "8c1a4a3e-0f6b-4c0e-9d55-1f2f3a4b5c6d",
+                    Since = Noon,
+                    DeletedAt = Noon,
+                },
+            ],
             Forgotten = [Node],
             Disputed = [new(new(100), [Node, NodeName.Parse("pve2")])],
         },

@@ -1,0 +1,108 @@
+using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Exceptions;
+using NannyOrleans.Grains.Updates;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Scenarios.Tests;
+
+/// <summary>The owner undoes last night's update of <c>web</c> without telling us.</summary>
+public sealed class OwnerRollbackTests : IAsyncLifetime
+{
+    private InProcessFleet fleet = null!;
+    private Schedule nightly = null!;
+
+    private PlayedHost Host => fleet.Agents[0].Host;
+
+    private IPackageExceptionsGrain Holds => fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
+
+    public async ValueTask InitializeAsync()
+    {
+        fleet = await InProcessFleet.Start();
+        await fleet.AddCluster(1, Guest("web") with { Networks = [new("net0", "bc:24:11:00:00:01", "vmbr0", null)] });
+        nightly = await fleet.Add(fleet.Nightly() with { When = "0 0 1 1 *" });
+        fleet.Publish("openssl");
+    }
+
+    public ValueTask DisposeAsync() => fleet.DisposeAsync();
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_version_is_held_and_other_fixes_and_the_next_version_are_installed(bool isCheckedFirst)
+    {
+        await RunNight();
+        Host.RollBack();
+        fleet.Publish("curl");
+        if (isCheckedFirst)
+        {
+            await fleet.Batch(PatchMode.DryRun);
+        }
+
+        Assert.Equal(["curl"], await RunNight());
+
+        var hold = Assert.Single(await Holds.All());
+        Assert.Equal(new Dictionary<string, string> { ["openssl"] = "1" }, hold.Versions);
+        Assert.StartsWith("Held after the rollback", HoldWords.Of(hold), StringComparison.Ordinal);
+        Assert.Empty(await RunNight());
+
+        // It still counts as a missing fix, and so becomes overdue.
+        var pending = await fleet.Grains.GetGrain<IUpdatesGrain>(0).List(new(0, 10));
+        Assert.True(Assert.Single(pending.Items) is { Package: "openssl", Security: true, Held: "excluded" });
+
+        fleet.Publish("openssl");
+        await fleet.RunNow(await fleet.Add(
+            fleet.Nightly("check") with { When = "0 0 1 1 *", Action = ScheduleAction.Check, Patch = new(PatchMode.DryRun, [], "admin") }));
+        Assert.Equal(["openssl"], await RunNight());
+    }
+
+    [Fact]
+    public async Task A_hold_that_the_owner_releases_does_not_come_back()
+    {
+        await RunNight();
+        Host.RollBack();
+        await RunNight();
+
+        await Holds.Remove(Assert.Single(await Holds.All()).Id);
+        await fleet.Batch(PatchMode.DryRun);
+
+        Assert.Equal(["openssl"], await RunNight());
+        Assert.Empty(await Holds.All());
+    }
+
+    [Fact]
+    public async Task Restoring_an_old_backup_holds_nothing()
+    {
+        await RunNight();
+        await fleet.SetClockTo(fleet.Now.AddDays(30));
+        fleet.Publish("curl");
+        await RunNight();
+
+        Host.RollBack();
+        await fleet.Batch(PatchMode.DryRun);
+
+        Assert.Empty(await Holds.All());
+        Assert.Equal(["curl", "openssl"], await RunNight());
+    }
+
+    [Fact]
+    public async Task A_different_guest_gets_the_update_that_its_predecessor_had()
+    {
+        await RunNight();
+
+        Host.RollBack();
+        Host.Guests = [Host.Guests[0] with { Name = "wiki", Networks = [new("net0", "bc:24:11:00:00:02", "vmbr0", null)] }];
+        await fleet.SetClockTo(fleet.Now.AddHours(1));
+        await fleet.Batch(PatchMode.DryRun);
+
+        Assert.Empty(await Holds.All());
+        Assert.Equal(["openssl"], await RunNight());
+    }
+
+    private async Task<string[]> RunNight()
+    {
+        await fleet.SetClockTo(fleet.Now.AddDays(1));
+        await fleet.RunNow(nightly);
+        return [.. fleet.Done.Last().Installed.Keys.Order()];
+    }
+}
