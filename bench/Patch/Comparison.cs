@@ -20,7 +20,8 @@ internal static class Comparison
         using var otherServer = await BenchServer.Start([$"{other}/artifacts/api/nanny-api"], atOnce);
         await using var host = await LabHost.Up(Containers);
         await using var otherHost = await LabHost.Up(Containers);
-        using Guests guests = new(host, Containers), otherGuests = new(otherHost, Containers);
+        using var guests = new Guests(host, Containers) { Server = new(server) };
+        using var otherGuests = new Guests(otherHost, Containers) { Server = new(otherServer) };
         var (ours, theirs) = (await Connect(server, host, BenchServer.Repository), await Connect(otherServer, otherHost, other));
         Side[] sides =
         [

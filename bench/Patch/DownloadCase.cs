@@ -18,7 +18,7 @@ internal sealed class DownloadCase(LabHost host, Guests guests, LargeUpdates upd
         await using var host = await LabHost.Up(containers, await Contenders.PythonBase());
         host.ChargeForCommands();
         await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30);
-        using var guests = new Guests(host, containers);
+        using var guests = new Guests(host, containers) { Server = new(server) };
         var updates = new LargeUpdates(host, guests, megabytes);
         await updates.Make();
         using var mirror = new Mirror(updates.Repository, BitsPerSecond);
@@ -59,11 +59,7 @@ internal sealed class DownloadCase(LabHost host, Guests guests, LargeUpdates upd
         return phase;
     }
 
-    private async Task Reset()
-    {
-        await guests.Reset(ids.Length, waits: false);
-        await mirror.OfferTo(host, ids);
-    }
+    private Task Reset() => guests.Reset(ids.Length, waits: false, () => mirror.OfferTo(host, ids));
 
     private async Task<Phase> Time(string name, Func<int[], Task> work)
     {

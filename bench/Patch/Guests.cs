@@ -11,12 +11,26 @@ internal sealed class Guests(LabHost host, int most) : IDisposable
     /// <summary>For the contenders' own files.</summary>
     public string Directory { get; } = System.IO.Directory.CreateTempSubdirectory("nanny-bench-").FullName;
 
+    /// <summary>The server that updates them again after each reset; null if none does.</summary>
+    public ServerMemory? Server { get; init; }
+
     public static int[] Ids(int count) => [.. Enumerable.Range(First, count)];
 
     /// <summary>All updates pending again, in containers just started.</summary>
     /// <param name="count">How many are going to be patched.</param>
     /// <param name="waits">Whether one package's configuration waits three seconds.</param>
-    public async Task Reset(int count, bool waits)
+    /// <param name="offerUpdates">Adds more updates to the fresh containers; null for none.</param>
+    public async Task Reset(int count, bool waits, Func<Task>? offerUpdates = null)
+    {
+        if (Server is not null)
+        {
+            await Server.Forget(Ids(most), () => Renew(count, waits: false, offerUpdates));
+        }
+
+        await Renew(count, waits, offerUpdates);
+    }
+
+    private async Task Renew(int count, bool waits, Func<Task>? offerUpdates)
     {
         await host.Reset();
         foreach (var id in Ids(most))
@@ -32,6 +46,7 @@ internal sealed class Guests(LabHost host, int most) : IDisposable
             await Shell.Run($"for id in {string.Join(' ', Ids(count))}; do lxc-attach -P \"$LXC\" -n $id -- sh -c 'echo 3 > /etc/lab-slow.seconds' || exit 1; done", host);
         }
 
+        await (offerUpdates?.Invoke() ?? Task.CompletedTask);
         await Shell.Run("sync", host); // what the reset wrote is not the next contender's work
     }
 

@@ -45,7 +45,7 @@ async Task SmallPackages()
     await using var host = await LabHost.Up(sizes[^1], await Contenders.PythonBase());
     host.ChargeForCommands();
     await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30);
-    using var guests = new Guests(host, sizes[^1]);
+    using var guests = new Guests(host, sizes[^1]) { Server = new(server) };
     var ours = new Ours(server, host);
     var all = new Contenders(host, guests.Directory, AtOnce);
     await ours.Ready(sizes[^1]);

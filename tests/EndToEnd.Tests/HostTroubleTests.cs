@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>What is said when a host is in trouble: never less than is known, never more.</summary>
@@ -31,7 +33,7 @@ public sealed class HostTroubleTests(Cluster cluster)
     public async Task Power_lost_in_the_middle_of_a_job_is_interrupted_and_it_does_not_run_again()
     {
         Cluster.NeedContainers();
-        await cluster.Lab.Verb("reset");
+        await Reset();
         await cluster.Lab.Inside(105, "sh", "-c", "echo 60 > /etc/lab-slow.seconds");
         var id = await cluster.Server.StartUnprotected("lxc-105");
         await cluster.Server.Until(
@@ -56,7 +58,7 @@ public sealed class HostTroubleTests(Cluster cluster)
         {
             foreach (var (set, said) in ((string, string)[])[("+3600", "forward"), ("+0", "back")])
             {
-                await cluster.Lab.Verb("reset");
+                await Reset();
                 var slow = new SlowPackage(cluster.Lab, 105);
                 await slow.Hold();
                 var id = await cluster.Server.StartPatch("lxc-105", "apply");
@@ -80,7 +82,7 @@ public sealed class HostTroubleTests(Cluster cluster)
     public async Task A_host_whose_disk_is_full_takes_no_job_says_why_and_runs_it_once_there_is_room()
     {
         Cluster.NeedContainers();
-        await cluster.Lab.Verb("reset");
+        await Reset();
 
         // The agent makes this directory for its first job, which may be this test's.
         var journal = $"{cluster.Lab.RootOf("pve3")}/var/lib/nannyagent/jobs";
@@ -96,5 +98,16 @@ public sealed class HostTroubleTests(Cluster cluster)
         var operation = await cluster.Server.Operation(id, "succeeded", "failed", "interrupted");
         Assert.True((string?)operation["status"] is "succeeded", operation.ToJsonString());
         Assert.Equal(1, await cluster.Lab.Upgrades(105, "lab-slow"));
+    }
+
+    // The server would take the reset for the owner's rollback of an earlier test's update, unless a check sees it under a user's hold.
+    private async Task Reset()
+    {
+        const string Holds = "/api/packages/exceptions";
+        await cluster.Lab.Verb("reset");
+        var everything = JsonNode.Parse("""{"agent_id":"lxc-105","package_names":["*"]}""");
+        var (_, hold) = await cluster.Server.Send(HttpMethod.Post, Holds, everything);
+        await cluster.Server.PatchToEnd("lxc-105", "dry-run");
+        await cluster.Server.Send(HttpMethod.Delete, $"{Holds}/{hold!["id"]}");
     }
 }

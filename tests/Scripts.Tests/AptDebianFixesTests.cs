@@ -43,6 +43,7 @@ public sealed class AptDebianFixesTests
             case "$*" in
                 'is-active --quiet pvedaemon.service' | 'is-active --quiet pveproxy.service') ;;
                 is-active*) exit 3 ;;
+                list-units*) ;;
                 *reload* | *start* | *stop*) echo "$*" >>/calls ;;
             esac
             """);
