@@ -85,6 +85,40 @@ public sealed class GuestIdentityTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_backup_from_before_a_new_name_and_network_card_keeps_the_restrictions()
+    {
+        await Report(WithMac(test, 2) with { Name = "docs" });
+        await Report();
+        await Report(test with { StartedAt = fleet.Now });
+
+        Assert.Equal("curl, Snapshot", await RunNight());
+    }
+
+    [Theory]
+    [InlineData(true, "curl, None")]
+    [InlineData(false, "curl, Snapshot")]
+    public async Task A_guest_that_is_restored_under_another_VMID_gets_its_settings(bool isOriginalDeleted, string night)
+    {
+        await fleet.Grains.GetGrain<IClusterGrain>(cluster.Value).AnnotateGuest(test.Vmid, new(null, null, new("mine"), null));
+        var copy = test with { Vmid = Guest("copy").Vmid };
+
+        await Report(isOriginalDeleted ? [copy] : [test with { Status = GuestStatus.Stopped }, copy]);
+
+        Assert.Equal(night, await RunNight());
+        Assert.Equal("mine", (await fleet.Machine($"lxc-{copy.Vmid}")).Guest!.Notes);
+    }
+
+    [Fact]
+    public async Task A_guest_that_returns_after_another_one_had_its_VMID_is_not_updated_and_says_why()
+    {
+        await Report(WithMac(test, 2) with { Name = "scratch", StartedAt = fleet.Now.AddMinutes(1) });
+        await Report(test with { StartedAt = fleet.Now.AddMinutes(1) });
+
+        Assert.Null(await RunNight());
+        Assert.Equal(DisplacedGuest.Note, (await fleet.Machine("test")).Guest!.Notes);
+    }
+
+    [Fact]
     public async Task In_doubt_the_restrictions_stay_and_the_guest_says_so()
     {
         await Report();

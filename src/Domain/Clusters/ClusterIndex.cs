@@ -32,8 +32,8 @@ public sealed record ClusterIndex
     /// <summary>Numbers in the last reports of two nodes, of which it is not known yet whether both have such a guest.</summary>
     public IReadOnlyList<Overlap> Overlaps { get; private init; } = [];
 
-    /// <summary>The VMIDs that the last report has shown to be another guest's, whose settings in other grains must be reset.</summary>
-    public IReadOnlyList<GuestReplacement> Replacements { get; private init; } = [];
+    /// <summary>What the last report has shown about identities. The settings in other grains must follow.</summary>
+    public IdentityChanges Changes { get; private init; } = IdentityChanges.None;
 
     private NumberClaims Claims => new(Stored.Disputed ?? [], Overlaps);
 
@@ -83,7 +83,7 @@ public sealed record ClusterIndex
         var known = Known.GetValueOrDefault(node) ?? NodeKnown.Nothing;
         if (known.Inventory?.ReceivedAt is { } before && before > inventory.ReceivedAt && before <= now + NodeKnown.ClockSkew)
         {
-            return Replacements is [] ? this : this with { Replacements = [] };
+            return Changes is { Replacements: [], Copies: [] } ? this : this with { Changes = IdentityChanges.None };
         }
 
         var heardAt = Later(known.HeardAt, inventory.ReceivedAt, now);
@@ -109,7 +109,7 @@ public sealed record ClusterIndex
             }
         }
 
-        var index = With(stored, all, claims) with { Replacements = [] };
+        var index = With(stored, all, claims) with { Changes = IdentityChanges.None };
         if (remembered)
         {
             return index.HandOverToRestored();
@@ -118,11 +118,17 @@ public sealed record ClusterIndex
         return index.UpdateIdentities(this, now).HandOverToRestored().ReleaseDeleted().Forget(now);
     }
 
-    /// <summary>Tells the owner in a guest's notes that it may be a different one.</summary>
-    public ClusterIndex NoteDoubt(Vmid vmid)
+    /// <summary>Records that a replaced guest had settings: in the notes if we can't tell, else for the day it is restored.</summary>
+    public ClusterIndex RecordLostSettings(GuestReplacement replacement)
     {
-        var note = Note(vmid);
-        return With(note with { Annotation = Annotation.Join(note.Annotation, new() { Notes = GuestReplacement.Doubt }) });
+        if (!replacement.IsCertain)
+        {
+            return Inherit(replacement.Previous.Vmid, null, new() { Notes = GuestReplacement.Doubt }, isMachine: false);
+        }
+
+        var displaced = new DisplacedGuest(replacement.Previous, replacement.Annotation?.Policy ?? UpdatePolicy.ReportOnly);
+        var all = (Stored.Displaced ?? []).Append(displaced).TakeLast(DisplacedGuest.MaxCount);
+        return this with { Stored = Stored with { Displaced = [.. all] } };
     }
 
     /// <summary>Takes a node's newest sample.</summary>
@@ -394,22 +400,41 @@ public sealed record ClusterIndex
 
     private ClusterIndex UpdateIdentities(ClusterIndex before, DateTimeOffset now)
     {
-        var (identities, replacements) = GuestIdentities.Update(before, this, now);
-        var index = ReferenceEquals(identities, Stored.Identities) ? this : this with { Stored = Stored with { Identities = identities } };
-        var restored = Stored.Guests.Where(note => note.AwaitsSuccessor).Select(note => note.ReplacedBy).ToHashSet();
-        foreach (var (previous, isCertain) in replacements)
+        var (identities, changes) = GuestIdentities.Update(before, this, now);
+        if (ReferenceEquals(identities, Stored.Identities))
         {
-            var annotation = Note(previous.Vmid).Annotation;
-            var kept = new Annotation { Policy = annotation?.Policy, Tags = annotation?.Tags, Notes = annotation?.Notes };
-            index = index.With(new GuestNote(previous.Vmid, isCertain || kept.IsEmpty ? null : kept, null));
-            if (!isCertain && annotation is not null)
-            {
-                index = index.NoteDoubt(previous.Vmid);
-            }
+            return this;
         }
 
-        // Our own restore can get a deleted guest's VMID, and then has its settings before its host reports it.
-        return index with { Replacements = [.. replacements.Where(replacement => !restored.Contains(replacement.Previous.Vmid))] };
+        var index = this with { Stored = Stored with { Identities = identities } };
+        foreach (var (previous, isCertain, annotation) in changes.Replacements)
+        {
+            index = index.With(new GuestNote(previous.Vmid, isCertain ? null : annotation?.KeepRestrictions(), null));
+        }
+
+        // Our own restore has given the copy its settings before its host reports it.
+        var restored = Stored.Guests.Where(note => note.AwaitsSuccessor).Select(note => note.ReplacedBy).ToHashSet();
+        GuestCopy[] copies = [.. changes.Copies.Where(copy => !restored.Contains(copy.Vmid))];
+        foreach (var (vmid, original) in copies)
+        {
+            var annotation = Note(original.Vmid).Annotation;
+            index = index.With(new GuestNote(vmid, original.DeletedAt is null ? annotation?.KeepRestrictions() : annotation, null));
+        }
+
+        index = changes.Newcomers.ExceptBy(changes.Copies.Select(copy => copy.Vmid), guest => guest.Vmid).Aggregate(index, WelcomeBack);
+        GuestReplacement[] replacements = [.. changes.Replacements.Where(replacement => !restored.Contains(replacement.Previous.Vmid))];
+        return index with { Changes = changes with { Replacements = replacements, Copies = copies } };
+    }
+
+    private static ClusterIndex WelcomeBack(ClusterIndex index, GuestIdentity guest)
+    {
+        if (index.Stored.Displaced?.LastOrDefault(displaced => displaced.Identity.IsOriginalOf(guest)) is not { } back)
+        {
+            return index;
+        }
+
+        index = index with { Stored = index.Stored with { Displaced = [.. index.Stored.Displaced.Except([back])] } };
+        return index.Inherit(guest.Vmid, null, new() { Policy = back.Policy, Notes = DisplacedGuest.Note }, isMachine: false);
     }
 
     // Only when every host has spoken is it known who is gone. The annotation stays with the identity, for a restore at any later time.

@@ -24,6 +24,10 @@ public sealed record ClusterState
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<GuestIdentity>? Identities { get; init; }
 
+    /// <summary>The guests that had settings when a different guest took their VMID, oldest first; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<DisplacedGuest>? Displaced { get; init; }
+
     /// <summary>Nodes that a person has removed: they come back by an approval alone. Null when there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<NodeName>? Forgotten { get; init; }

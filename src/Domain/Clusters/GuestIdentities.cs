@@ -3,16 +3,6 @@ using NannyOrleans.Protocol.Inventories;
 
 namespace NannyOrleans.Domain.Clusters;
 
-/// <summary>A VMID that a different guest has, or may have, taken over.</summary>
-/// <param name="Previous">The guest that the stored settings are for.</param>
-/// <param name="IsCertain">False if it may still be that guest.</param>
-public sealed record GuestReplacement(GuestIdentity Previous, bool IsCertain)
-{
-    /// <summary>What the owner is told when it is not certain.</summary>
-    public const string Doubt = "NannyOrleans can't tell whether this is the guest that had its VMID before. It kept the policy, holds and "
-        + "other restrictions. It reset permissions, mutes, accepted risks and anything that skips a snapshot or health check.";
-}
-
 /// <summary>Keeps the identities of a cluster's guests up to date, including deleted ones, which a backup can bring back.</summary>
 public static class GuestIdentities
 {
@@ -23,12 +13,13 @@ public static class GuestIdentities
     /// <param name="before">The index before the report.</param>
     /// <param name="after">The index with the report.</param>
     /// <param name="now">The server's clock.</param>
-    public static (IReadOnlyList<GuestIdentity>? Identities, List<GuestReplacement> Replacements) Update(
+    public static (IReadOnlyList<GuestIdentity>? Identities, IdentityChanges Changes) Update(
         ClusterIndex before, ClusterIndex after, DateTimeOffset now)
     {
         var identities = (after.Stored.Identities ?? []).ToDictionary(identity => identity.Vmid);
         var previous = before.Guests.Values.SelectMany(guests => guests).ToDictionary(guest => guest.Seen.Vmid);
         var replacements = new List<GuestReplacement>();
+        var newcomers = new List<GuestIdentity>();
         var hasChanged = false;
         foreach (var guest in ListCertainGuests(after))
         {
@@ -42,13 +33,22 @@ public static class GuestIdentities
                 continue;
             }
 
-            if (known is not null && guest.Fate is GuestFate.Present)
+            if (guest.Fate is GuestFate.Present)
             {
-                var match = known.Compare(guest.Seen, earlier?.Seen, ReadTasks(known, guest, earlier, before, after));
-                next = next with { Since = match is IdentityMatch.Different ? now : known.Since };
-                if (match is not IdentityMatch.Same)
+                var match = known?.Compare(guest.Seen, earlier?.Seen, ReadTasks(known, guest, earlier, before, after));
+                if (match is IdentityMatch.Unknown or IdentityMatch.Different)
                 {
-                    replacements.Add(new(known, match is IdentityMatch.Different));
+                    replacements.Add(new(known!, match is IdentityMatch.Different, after.Note(vmid).Annotation));
+                }
+
+                if (match is null or IdentityMatch.Different)
+                {
+                    next = next with { Since = known is null ? null : now };
+                    newcomers.Add(next);
+                }
+                else
+                {
+                    next = known!.ChangeTo(next);
                 }
             }
 
@@ -58,11 +58,25 @@ public static class GuestIdentities
 
         if (!hasChanged)
         {
-            return (after.Stored.Identities, replacements);
+            return (after.Stored.Identities, IdentityChanges.None);
         }
 
         var oldest = identities.Values.Where(identity => identity.DeletedAt is not null).OrderByDescending(identity => identity.DeletedAt);
-        return ([.. identities.Values.Except(oldest.Skip(MaxDeleted)).OrderBy(identity => identity.Vmid)], replacements);
+        GuestIdentity[] kept = [.. identities.Values.Except(oldest.Skip(MaxDeleted)).OrderBy(identity => identity.Vmid)];
+        return (kept, new(replacements, [.. FindCopies(newcomers, identities.Values.Except(newcomers))], newcomers));
+    }
+
+    private static IEnumerable<GuestCopy> FindCopies(List<GuestIdentity> newcomers, IEnumerable<GuestIdentity> others)
+    {
+        var byName = others.ToLookup(other => other.Name);
+        foreach (var newcomer in newcomers)
+        {
+            var originals = byName[newcomer.Name].Where(other => other.IsOriginalOf(newcomer));
+            if (originals.MaxBy(original => original.DeletedAt ?? DateTimeOffset.MaxValue) is { } newest)
+            {
+                yield return new(newcomer.Vmid, newest);
+            }
+        }
     }
 
     // A node without quorum lists what is long over, and a VMID that two nodes list may mean either guest.

@@ -16,6 +16,12 @@ namespace NannyOrleans.Domain.Clusters;
 /// <param name="Macs">The MAC addresses of its network cards, separated by spaces.</param>
 public sealed record GuestIdentity(Vmid Vmid, GuestType Type, string Name, string Macs)
 {
+    private const int MaxFormerMacs = 16;
+
+    /// <summary>The addresses that it had earlier, and that its backups still have; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? FormerMacs { get; init; }
+
     /// <summary>A VM's SMBIOS UUID; null for a container.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Uuid { get; init; }
@@ -40,6 +46,17 @@ public sealed record GuestIdentity(Vmid Vmid, GuestType Type, string Name, strin
         return new(guest.Vmid, guest.Type, guest.Name, string.Join(' ', macs)) { Uuid = guest.SmbiosUuid };
     }
 
+    /// <summary>Returns the identity that this guest has now, with its past.</summary>
+    public GuestIdentity ChangeTo(GuestIdentity next)
+    {
+        var former = Macs == next.Macs ? FormerMacs : string.Join(' ', ListAllMacs().Except(next.ListAllMacs()).Take(MaxFormerMacs));
+        return next with { Since = Since, FormerMacs = former is "" ? null : former };
+    }
+
+    /// <summary>True when another guest was restored from a backup of this one, whatever its VMID.</summary>
+    public bool IsOriginalOf(GuestIdentity other) =>
+        Type == other.Type && Name == other.Name && (Uuid is null ? SharesMacWith(other) : Uuid == other.Uuid);
+
     /// <summary>Compares it with the guest that has its VMID now.</summary>
     /// <param name="guest">That guest. Its identity must be readable.</param>
     /// <param name="before">The previous report about the VMID; null for none.</param>
@@ -60,7 +77,7 @@ public sealed record GuestIdentity(Vmid Vmid, GuestType Type, string Name, strin
 
         // Owners also give a new guest the old one's MAC address, to keep its DHCP reservation. Our restore gives its spare a new UUID.
         var wasDeleted = DeletedAt is not null;
-        if (Macs.Split(' ', StringSplitOptions.RemoveEmptyEntries).Intersect(other.Macs.Split(' ')).Any())
+        if (SharesMacWith(other))
         {
             var hasOtherUuid = hasUuids && SpareTags.Kept(guest.Tags) is null;
             var looksNew = wasDeleted && (Name != other.Name || tasks is TaskEvidence.Created);
@@ -80,8 +97,13 @@ public sealed record GuestIdentity(Vmid Vmid, GuestType Type, string Name, strin
         return isEdited || isAlike ? IdentityMatch.Same : IdentityMatch.Unknown;
     }
 
+    private string[] ListAllMacs() => $"{Macs} {FormerMacs}".Split(' ', StringSplitOptions.RemoveEmptyEntries);
+
+    private bool SharesMacWith(GuestIdentity other) => ListAllMacs().Intersect(other.ListAllMacs()).Any();
+
     // After a restart of the server, the previous report can already be about the new guest.
-    private bool IsReportedIn([NotNullWhen(true)] GuestSeen? before) => before is not null && Read(before) == this with { Since = null };
+    private bool IsReportedIn([NotNullWhen(true)] GuestSeen? before) =>
+        before is not null && Read(before) == this with { Since = null, FormerMacs = null };
 
     private bool HasKeptRunning(GuestSeen guest, GuestSeen? before)
     {

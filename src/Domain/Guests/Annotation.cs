@@ -46,6 +46,13 @@ public sealed record Annotation
     [JsonIgnore]
     public bool IsEmpty => this == new Annotation();
 
+    /// <summary>Returns the part that can't harm a different guest; null if that is nothing.</summary>
+    public Annotation? KeepRestrictions()
+    {
+        var kept = new Annotation { Policy = Policy, Tags = Tags, Notes = Notes };
+        return kept.IsEmpty ? null : kept;
+    }
+
     /// <summary>Gives a successor what was said of its predecessor. What was said of the successor itself goes first.</summary>
     public static Annotation Join(Annotation? own, Annotation inherited)
     {

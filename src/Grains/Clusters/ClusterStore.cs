@@ -127,21 +127,13 @@ internal sealed partial class ClusterStore(
     {
         var before = topology.Index;
         var recorded = Record(before);
-        var doubted = new List<Vmid>();
-        foreach (var replacement in recorded.Replacements)
-        {
-            if (await new ReplacedGuestSettings(topology.Id, grains, clock).Reset(replacement) && !replacement.IsCertain)
-            {
-                doubted.Add(replacement.Previous.Vmid);
-            }
-        }
-
-        await Apply(index => doubted.Aggregate(ReferenceEquals(index, before) ? recorded : Record(index), NoteDoubt), node);
+        var withSettings = await new GuestSettingsFollower(topology.Id, grains, clock).Follow(recorded.Changes);
+        await Apply(index => withSettings.Aggregate(ReferenceEquals(index, before) ? recorded : Record(index), RecordLoss), node);
         unread.Remove(node); // Any earlier, and an interleaved query would see neither this inventory nor the stored one.
 
         ClusterIndex Record(ClusterIndex index) => index.RecordInventory(node, inventory, remembered: false, clock.GetUtcNow());
 
-        static ClusterIndex NoteDoubt(ClusterIndex index, Vmid vmid) => index.NoteDoubt(vmid);
+        static ClusterIndex RecordLoss(ClusterIndex index, GuestReplacement replacement) => index.RecordLostSettings(replacement);
     }
 
     /// <summary>Creates the refusal for a guest that is not in the index, which an unread node may still have.</summary>

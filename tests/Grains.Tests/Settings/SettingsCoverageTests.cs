@@ -25,7 +25,7 @@ public sealed class SettingsCoverageTests
         "ClusterState.Name", "ClusterState.Nodes", "GuestNote.AwaitsSuccessor", "GuestNote.OtherSources", "GuestNote.Patches",
         "GuestNote.ReplacedBy", "GuestNote.Vmid", "Member.Agent", "Member.Hostname", "Member.Node", "ScheduleBook.PausedBy",
         "ScheduleBook.PausedAt", "ScheduleBook.Revision", "ScheduleBook.Subscriptions", "ScheduleBook.Answers",
-        "ClusterState.Disputed", "ClusterState.Identities",
+        "ClusterState.Disputed", "ClusterState.Identities", "ClusterState.Displaced",
         "AdvisoryBook.Revision", "AdvisoryBook.Download", "AdvisoryBook.Feeds", "AdvisoryBook.Downloads", "AdvisoryBook.Lost",
         "AdvisoryBook.HasPlan", "AdvisoryBook.Asked",
     ];

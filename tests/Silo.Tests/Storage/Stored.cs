@@ -304,6 +304,14 @@ internal static partial class Stored
         UpdateImage = true,
     };
 
+    private static GuestIdentity Identity => new(new(100), GuestType.Qemu, "web", "bc:24:11:00:00:01")
+    {
+        FormerMacs = "bc:24:11:00:00:02",
+        Uuid = "8c1a4a3e-0f6b-4c0e-9d55-1f2f3a4b5c6d",
+        Since = Noon,
+        DeletedAt = Noon,
+    };
+
     /// <summary>By the golden file's name, less its ending.</summary>
     public static readonly IReadOnlyDictionary<string, object> Samples = OfMachinesAndWork().Concat(OfSettings()).ToDictionary();
 
@@ -353,15 +361,8 @@ internal static partial class Stored
             MembershipKey = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=",
             Nodes = [new(Node, Agent, "pve1.lan", Said)],
             Guests = [new(new(100), Said, Patches) { OtherSources = OtherSources, ReplacedBy = new(101), AwaitsSuccessor = true }],
-            Identities =
-            [
-                new(new(100), GuestType.Qemu, "web", "bc:24:11:00:00:01")
-                {
-                    Uuid = "8c1a4a3e-0f6b-4c0e-9d55-1f2f3a4b5c6d",
-                    Since = Noon,
-                    DeletedAt = Noon,
-                },
-            ],
+            Identities = [Identity],
+            Displaced = [new(Identity, UpdatePolicy.Ignored)],
             Forgotten = [Node],
             Disputed = [new(new(100), [Node, NodeName.Parse("pve2")])],
         },
