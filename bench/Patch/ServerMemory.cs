@@ -14,7 +14,7 @@ internal sealed class ServerMemory(BenchServer server)
     public async Task Forget(IEnumerable<int> vmids, Func<Task> reset)
     {
         var installations = await server.Get("/api/patches?mode=apply&per_page=1");
-        var newest = installations.EnumerateArray().Select(task => task.GetProperty("id").GetString()).FirstOrDefault();
+        var newest = installations.EnumerateArray().Select(task => task.GetProperty("operation_id").GetString()).FirstOrDefault();
         if (newest == lastForgotten)
         {
             return;
