@@ -1,7 +1,7 @@
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Compliance;
 using NannyOrleans.Grains.Exceptions;
-using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Scenarios.Tests;
@@ -46,14 +46,27 @@ public sealed class OwnerRollbackTests : IAsyncLifetime
         Assert.StartsWith("Held after the rollback", HoldWords.Of(hold), StringComparison.Ordinal);
         Assert.Empty(await RunNight());
 
-        // It still counts as a missing fix, and so becomes overdue.
-        var pending = await fleet.Grains.GetGrain<IUpdatesGrain>(0).List(new(0, 10));
-        Assert.True(Assert.Single(pending.Items) is { Package: "openssl", Security: true, Held: "excluded" });
-
         fleet.Publish("openssl");
         await fleet.RunNow(await fleet.Add(
             fleet.Nightly("check") with { When = "0 0 1 1 *", Action = ScheduleAction.Check, Patch = new(PatchMode.DryRun, [], "admin") }));
         Assert.Equal(["openssl"], await RunNight());
+    }
+
+    [Fact]
+    public async Task The_held_fix_becomes_overdue()
+    {
+        await RunNight();
+        Host.RollBack();
+        await RunNight();
+        Assert.Equal(0, await CountOverdue());
+
+        await fleet.SetClockTo(fleet.Now.AddDays(30));
+
+        Assert.Empty(await RunNight());
+        Assert.Equal(1, await CountOverdue());
+
+        async Task<int> CountOverdue() => (await fleet.Grains.GetGrain<IComplianceGrain>(0)
+            .Report(new(InProcessFleet.Noon, fleet.Now, null, null, 100))).Value!.Totals.Overdue;
     }
 
     [Fact]

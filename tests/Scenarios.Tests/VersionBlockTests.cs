@@ -37,6 +37,21 @@ public sealed class VersionBlockTests
         PatchJob? FindCheck() => jobs.OfType<PatchJob>().FirstOrDefault(job => jobs.Any(update => update.Id.Derive("holds") == job.Id));
     }
 
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData(true, true)]
+    public async Task The_guests_own_blacklist_only_counts_once_that_is_turned_on(bool? setting, bool isUsed)
+    {
+        await using var fleet = await InProcessFleet.Start();
+        await fleet.AddCluster(1, Guest("web"));
+        await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect(ProtectionScopes.Default, new() { KeepDays = 9, HoldBlacklisted = setting });
+        fleet.Publish("curl");
+
+        await fleet.RunNow(await fleet.Add(fleet.Nightly() with { When = "0 0 1 1 *" }));
+
+        Assert.Equal(isUsed, fleet.Done.Last().Job.UsesPackageBlacklist);
+    }
+
     private static JobReport Undo(Job job, string code, DateTimeOffset now)
     {
         InstalledPackage[] packages = [new(VersionBlocks.Updater, "2", VersionBlocks.Updater, "2", PackageOrigin.Distribution)];

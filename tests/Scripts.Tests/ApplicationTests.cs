@@ -376,6 +376,22 @@ public sealed class ApplicationTests
         Assert.Equal(" 1.0 2.0 current", $"{result["error"]} {Change(result)} {result["applications"]![1]!["state"]}");
     }
 
+    [Fact]
+    public async Task A_stopped_service_that_the_script_starts_is_named()
+    {
+        await using var machine = await WithHelper("echo 2.0 >~/.my-wiki; systemctl start wiki.service");
+        machine.Write("/usr/bin/systemctl", OwnersChoiceTests.Systemctl);
+        await machine.Succeed("""
+            chmod +x /usr/bin/systemctl; mkdir -p /units /run/systemd/system; echo ActiveState=active >/units/cron.service
+            printf '%s\n' ActiveState=inactive Result=success InactiveEnterTimestampMonotonic=7 >/units/wiki.service
+            """);
+
+        var result = await Run(machine, [Newer]);
+
+        Assert.Equal("service-started", $"{result["notices"]?[0]?["code"]}");
+        Assert.Contains("systemctl stop wiki", $"{result["warnings"]}", StringComparison.Ordinal);
+    }
+
     private static string State(JsonNode document) => $"{document["applications"]![0]!["state"]}";
 
     private static string Change(JsonNode document)

@@ -319,6 +319,28 @@ public sealed class FamilyFixTests(FamilyLab lab)
     private static string Hold(string family, string name) =>
         family is "dnf" ? $"echo excludepkgs={name} >>/etc/dnf/dnf.conf" : $"zypper addlock {name}";
 
+    [Long]
+    [Theory]
+    [InlineData("dnf")]
+    [InlineData("zypper")]
+    [InlineData("pacman")]
+    public async Task An_edited_unit_is_copied_before_its_package_overwrites_it(string family)
+    {
+        const string Units = "/usr/lib/systemd/system";
+        var container = await Prepared(family, $"""
+            for name in edited plain; do for version in old:1 repo:2; do
+                mkdir -p /tmp/$version/$name{Units}; echo $version >/tmp/$version/$name{Units}/$name.service
+                FILES=/tmp/$version/$name pack $(echo $version | sed "s/:/ $name /")
+            done; done
+            publish edited-2; echo Group=media >{Units}/edited.service
+            """);
+
+        var found = (await container.Patch("--exclude", "lab-*")).Succeeded();
+
+        Assert.Equal("unit-overwritten", Assert.Single(found.Notices).Code);
+        Assert.Equal("Group=media\nrepo:2\n", await container.Run($"cat /var/backups/edited-units/* {Units}/edited.service"));
+    }
+
     private async Task<FamilyContainer> Prepared(string family, string commands)
     {
         var container = await lab.Container(family);
@@ -327,14 +349,16 @@ public sealed class FamilyFixTests(FamilyLab lab)
     }
 
     /// <summary>
-    /// <c>pack old|repo|bare NAME VERSION [TAGS]</c> builds a package. <c>publish FIX...</c> installs the old ones, and gives the
-    /// repository a security advisory for each NAME-VERSION. <c>add_bare</c> adds a repository without advisories.
+    /// <c>pack old|repo|bare NAME VERSION [TAGS]</c> builds a package, with the files in the directory <c>FILES</c>.
+    /// <c>publish FIX...</c> installs the old ones, and gives the repository a security advisory for each NAME-VERSION. <c>add_bare</c>
+    /// adds a repository without advisories.
     /// </summary>
     private const string Tools = """
         sources=/etc/yum.repos.d; [ -e $sources/lab.repo ] || sources=/etc/zypp/repos.d
         pack() {
             printf 'Name: %s\nVersion: %s\nRelease: 1\nSummary: x\nLicense: none\n%b\n%%description\nx\n%%files\n' \
                 "$2" "$3" "${4:-}" >/tmp/x.spec
+            [ -z "${FILES:-}" ] || { find $FILES -type f -printf '/%P\n'; echo %install; echo "cp -r $FILES/. %buildroot"; } >>/tmp/x.spec
             rpmbuild --quiet -bb --target ${TARGET:-noarch} --define "_rpmdir /srv/$1" \
                 --define '_build_name_fmt %%{NAME}-%%{VERSION}.%%{ARCH}.rpm' /tmp/x.spec
         }
@@ -359,7 +383,8 @@ public sealed class FamilyFixTests(FamilyLab lab)
         pack() {
             mkdir -p /srv/$1
             printf 'pkgname = %s\npkgver = %s-1\narch = any\nsize = 1\n%b\n' "$2" "$3" "${4:-}" >/tmp/.PKGINFO
-            tar -C /tmp -czf "/srv/$1/$2-$3-1-any.pkg.tar.gz" .PKGINFO
+            [ -z "${FILES:-}" ] || (cd $FILES; bsdtar -czf .MTREE --format=mtree --options=sha256 usr)
+            tar -C /tmp -czf "/srv/$1/$2-$3-1-any.pkg.tar.gz" .PKGINFO ${FILES:+-C $FILES .MTREE usr}
         }
         publish() {
             [ ! -d /srv/old ] || { pacman -U --noconfirm /srv/old/*; rm -r /srv/old; }

@@ -4,7 +4,7 @@ namespace NannyOrleans.Scripts.Tests;
 public sealed class OwnersChoiceTests
 {
     // /units/NAME has what "systemctl show" prints. Debian's own helpers call it.
-    private const string Systemctl = """
+    internal const string Systemctl = """
         #!/bin/sh
         case " $* " in
             *' list-units '*) state=active; case $* in *=inactive*) state=inactive ;; esac

@@ -51,6 +51,16 @@ public sealed class PatchChecksTests
     }
 
     [Fact]
+    public void The_owners_choices_reach_the_script()
+    {
+        var job = Good with { RecentVersions = ["a=1", "b=2"], JobWaitSeconds = 60, UsesPackageBlacklist = true };
+
+        Assert.Equal(
+            ["NANNY_RECENT_VERSIONS=a=1,b=2", "NANNY_JOB_WAIT=60", "NANNY_USE_BLACKLIST=1"],
+            PatchChecks.Command(job, isHost: true).Except(PatchChecks.Command(Good, isHost: true)));
+    }
+
+    [Fact]
     public void Blocked_versions_reach_the_script_and_survive_a_revert_and_a_watch_only_check()
     {
         var script = Good.Script with { Signer = ScriptSigner.Catalogue };

@@ -116,7 +116,7 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
     public async Task Accepting_new_offers_leaves_the_declined_ones_off()
     {
         await fleet.AddCluster(1, Guest("kuma"), Guest("db") with { Type = GuestType.Qemu, OsType = "l26", QemuAgent = true });
-        fleet.OldCode.Findings["kuma"] = """{"sources_seen":["application"]}""";
+        fleet.OldCode.Findings["kuma"] = """{"sources_seen":["application"],"has_package_blacklist":true}""";
         await fleet.Batch("dry-run", "name=='kuma'");
         await fleet.Until(ListOffers, offers => offers.Contains("application"), "the helper script");
         await fleet.Add("coverage", """{"update":false}""");
@@ -130,7 +130,10 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         Assert.Contains("Accepted: Revert bad updates.", await fleet.Ctl("coverage", "accept", "revert", "--yes"));
         Assert.Contains("\"revert\":true", await Export("protections"));
         Assert.Equal(
-            ["vm", "application", "block_bad_versions", "isolate", "remove_old_kernels", "remove_bad_kernels", "nightly", "node_security"],
+            [
+                "vm", "application", "block_bad_versions", "hold_blacklisted", "isolate", "remove_old_kernels", "remove_bad_kernels",
+                "nightly", "node_security",
+            ],
             await ListOffers());
 
         await fleet.Add("coverage", """{"update":true}""");
@@ -138,9 +141,9 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         Assert.DoesNotContain("block_bad_versions", await Export("protections"));
         await fleet.Ctl("coverage", "accept", "block-bad-versions", "--yes");
         Assert.Contains("\"revert\":true,\"block_bad_versions\":true", await Export("protections"));
-        Assert.DoesNotContain("isolate", await Export("protections"));
-        await fleet.Ctl("coverage", "accept", "isolate", "--yes");
-        Assert.Contains("\"isolate\":true", await Export("protections"));
+        Assert.DoesNotMatch("hold_blacklisted|isolate", await Export("protections"));
+        await fleet.Ctl("coverage", "accept", "hold-blacklisted", "isolate", "--yes");
+        Assert.Contains("\"hold_blacklisted\":true,\"isolate\":true", await Export("protections"));
         Assert.DoesNotMatch("remove_bad_kernels|debian_security", await Export("schedules"));
         await fleet.Ctl("coverage", "accept", "remove-bad-kernels", "node-security", "--yes");
         Assert.Matches("remove_bad_kernels.*debian_security", await Export("schedules"));
