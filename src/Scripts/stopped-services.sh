@@ -47,11 +47,11 @@ guard_stopped_services() {
     rm -rf "$start_guards"
     [ -s "$work/stopped-units" ] || return 0
     dpkg_path=$(sed -n 's/^DPkg::Path "\(.*\)";$/\1/Ip' "$work/config")
-    # Starting postgresql would start postgresql@17-main.
-    guarded_units=$(awk '
-        FILENAME == ARGV[1] { if (sub(/@.*/, "")) is_in_use[$0] = 1; next }
+    # Starting postgresql would start postgresql@17-main. But mariadb, which has a process of its own, is independent of mariadb@test.
+    guarded_units=$({ grep @ "$work/active-units"; list_units running; } | awk '
+        FILENAME != ARGV[2] { sub(/@.*|[.]service$/, ""); is_in_use[$0] = 1; next }
         { printf "%s ", $0 }
-        sub(/@.*/, "") && !($0 in is_in_use) { printf "%s.service ", $0 }' "$work/active-units" "$work/stopped-units")
+        sub(/@.*/, "") && !($0 in is_in_use) { printf "%s.service ", $0 }' - "$work/stopped-units")
     mkdir -p "$start_guards" 2>"$errors" || fail_to_write "$start_guards"
     for helper in deb-systemd-invoke invoke-rc.d; do
         real_helper=$(command -v "$helper") || continue

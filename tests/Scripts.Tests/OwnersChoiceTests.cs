@@ -7,8 +7,8 @@ public sealed class OwnersChoiceTests
     internal const string Systemctl = """
         #!/bin/sh
         case " $* " in
-            *' list-units '*) state=active; case $* in *=inactive*) state=inactive ;; esac
-                grep -lx "ActiveState=$state" /units/* | sed 's,/units/\(.*\),\1 loaded,' ;;
+            *' list-units '*) state=active; case $* in *=inactive*) state=inactive ;; *=running*) state=running ;; esac
+                grep -lx ".*State=$state" /units/* | sed 's,/units/\(.*\),\1 loaded,' ;;
             *' show '*) for unit; do [ ! -f "/units/$unit" ] || { echo "Id=$unit"; cat "/units/$unit"; echo; }; done ;;
             *' is-enabled '*) echo enabled ;;
             *' start '* | *' restart '*) for unit; do [ ! -f "/units/$unit" ] || sed -i '1c ActiveState=active' "/units/$unit"; done ;;
@@ -26,23 +26,24 @@ public sealed class OwnersChoiceTests
                 [ ! -e /usr/sbin/policy-rc.d ]
                 deb-systemd-invoke restart db.service crashed.service new.service asked.service; invoke-rc.d web restart
                 deb-systemd-invoke start pg.service; systemctl restart vendor.service
+                sed -i '1c ActiveState=inactive' /units/sql.service; deb-systemd-invoke start sql.service
                 """,
         });
         machine.Write("/usr/bin/systemctl", Systemctl);
         await machine.Succeed("""
             chmod +x /usr/bin/systemctl; mkdir -p /units /run/systemd/system; rm -f /usr/sbin/policy-rc.d
             unit() { name=$1 state=$2; shift 2; printf '%s\n' "ActiveState=$state" Result=success "$@" >"/units/$name"; }
-            for name in db web vendor pg@main; do unit $name.service inactive InactiveEnterTimestampMonotonic=7; done
+            for name in db web vendor pg@main sql@test; do unit $name.service inactive InactiveEnterTimestampMonotonic=7; done
             unit asked.service inactive InactiveEnterTimestampMonotonic=7 TriggeredBy=asked.socket; unit asked.socket active
             unit crashed.service failed InactiveEnterTimestampMonotonic=7; unit new.service inactive InactiveEnterTimestampMonotonic=0
-            unit pg.service activating
+            unit pg.service activating; unit sql.service active SubState=running
             """);
 
         var run = await machine.PatchWith("");
 
         Assert.Equal(0, run.ExitCode);
         Assert.Equal(
-            "asked.service asked.socket crashed.service new.service vendor.service\n",
+            "asked.service asked.socket crashed.service new.service sql.service vendor.service\n",
             await machine.Succeed("cd /units; grep -lx ActiveState=active * | xargs"));
         Assert.Equal(["service-started"], run.NoticeCodes);
         Assert.Contains("run \"systemctl stop vendor\".", run["warnings"], StringComparison.Ordinal);
