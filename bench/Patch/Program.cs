@@ -68,7 +68,9 @@ async Task SmallPackages()
         await Round(contenders[..1], guests, sizes[0], waits: false, []); // and what generated agents never do: their output followed, their guests looked at again
     }
 
-    var commands = await ours.CountCalls(() => Round(contenders[..1], guests, sizes[0], waits: false, []), sizes[0]);
+    await guests.Reset(sizes[0], waits: false);
+    var commands = await ours.CountCalls(() => ours.Patch(Guests.Ids(sizes[0])), sizes[0]);
+    guests.MustBePatched(sizes[0], contenders[0].Name);
 
     await BesideBare(server, host, guests, ours, all, sizes[0]);
     foreach (var waits in (bool[])[false, true])
