@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -16,6 +17,7 @@ public sealed class GuestIdentityTests : IAsyncLifetime
     private InProcessFleet fleet = null!;
     private ClusterId cluster;
     private string id = null!;
+    private GuestTask[]? tasks;
 
     private IGroupsGrain Groups => fleet.Grains.GetGrain<IGroupsGrain>(0);
 
@@ -27,6 +29,7 @@ public sealed class GuestIdentityTests : IAsyncLifetime
         fleet.Agents[0].Host.Says = report => report with
         {
             Cluster = report.Cluster! with { GuestsByNode = new Dictionary<NodeName, IReadOnlyList<Vmid>>() },
+            Host = report.Host! with { GuestTasks = tasks },
         };
         await fleet.Hold("test", "openssl");
         await Groups.Protect("default", new() { Method = ProtectionMethod.Snapshot });
@@ -50,7 +53,7 @@ public sealed class GuestIdentityTests : IAsyncLifetime
             await Report();
         }
 
-        await Report(WithMac(test, 2) with { Name = "wiki", StartedAt = fleet.Now.AddMinutes(1) });
+        await Create(WithMac(test, 2) with { Name = "wiki" });
 
         Assert.Equal("curl openssl, Snapshot", await RunNight());
         Assert.Null((await Groups.All()).GuestSettings);
@@ -109,13 +112,90 @@ public sealed class GuestIdentityTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_guest_that_returns_after_another_one_had_its_VMID_is_not_updated_and_says_why()
+    public async Task A_guest_that_returns_to_its_first_VMID_keeps_the_restrictions_of_its_second()
     {
-        await Report(WithMac(test, 2) with { Name = "scratch", StartedAt = fleet.Now.AddMinutes(1) });
-        await Report(test with { StartedAt = fleet.Now.AddMinutes(1) });
+        var renumbered = test with { Vmid = Guest("copy").Vmid };
+        await Report(renumbered);
+        await fleet.Hold("test", "curl");
+        fleet.Publish("zlib");
+        await Report();
 
-        Assert.Null(await RunNight());
-        Assert.Equal(DisplacedGuest.Note, (await fleet.Machine("test")).Guest!.Notes);
+        await Restore(test);
+
+        Assert.Equal("zlib, Snapshot", await RunNight());
+    }
+
+    [Theory]
+    [InlineData("scratch")]
+    [InlineData("test")]
+    public async Task A_guest_that_returns_after_another_one_had_its_VMID_is_not_updated_and_says_why(string otherName)
+    {
+        await Create(WithMac(test, 2) with { Name = otherName });
+        await Restore(test);
+
+        await AssertIsDisplaced(id);
+    }
+
+    [Fact]
+    public async Task A_guest_that_is_renumbered_while_another_one_takes_its_VMID_is_not_updated_and_says_why()
+    {
+        var renumbered = test with { Vmid = Guest("copy").Vmid };
+
+        await Create(WithMac(test, 2) with { Name = "scratch", Status = GuestStatus.Stopped }, renumbered);
+
+        await AssertIsDisplaced($"lxc-{renumbered.Vmid}");
+    }
+
+    [Fact]
+    public async Task A_reset_that_is_interrupted_still_records_that_the_guest_had_settings()
+    {
+        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
+        await holds.Remove(Assert.Single(await holds.All()).Id);
+        fleet.Failing.Method = nameof(holds.DropSettings);
+        await Assert.ThrowsAsync<TimeoutException>(() => Create(WithMac(test, 2) with { Name = "scratch" }));
+        fleet.Failing.Method = null;
+        await Report(fleet.Agents[0].Host.Guests);
+
+        await Restore(test);
+
+        await AssertIsDisplaced(id);
+    }
+
+    [Fact]
+    public async Task A_guest_that_is_created_with_the_old_MAC_address_only_keeps_the_restrictions()
+    {
+        await Create(test);
+
+        Assert.Equal("curl, Snapshot", await RunNight());
+    }
+
+    [Fact]
+    public async Task A_creation_that_is_only_reported_late_changes_nothing()
+    {
+        var stopped = test with { StartedAt = null, Status = GuestStatus.Stopped };
+        await Report(stopped);
+        tasks = [new(test.Vmid, "vzcreate", "root@pam", fleet.Now.AddHours(-1))];
+        await Report(stopped);
+        await Report(test);
+
+        await AssertHasAllSettings();
+    }
+
+    [Theory]
+    [InlineData(true, "curl, Snapshot")]
+    [InlineData(false, "curl, None")]
+    public async Task Settings_that_an_earlier_release_has_left_behind_only_restrict_a_new_guest(bool isCreated, string night)
+    {
+        var guest = WithMac(Guest("later"), 2);
+        await Groups.Protect(GuestIds.Of(cluster, guest.Type, guest.Vmid), new() { Method = ProtectionMethod.None });
+        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
+        var holdId = ExceptionId.Parse(Ulid.NewUlid().ToString());
+        await holds.Add((await holds.All())[0] with { Id = holdId, Target = new(cluster, guest.Vmid, null) });
+        await Report();
+
+        await (isCreated ? Create(guest) : Restore(guest));
+
+        Assert.Equal(night, await RunNight());
     }
 
     [Fact]
@@ -140,6 +220,22 @@ public sealed class GuestIdentityTests : IAsyncLifetime
     {
         fleet.Agents[0].Host.Guests = guests;
         return fleet.SetClockTo(fleet.Now.AddMinutes(1));
+    }
+
+    private Task Create(GuestSeen guest, params GuestSeen[] others) => ReportAfterTask("vzcreate", guest, others);
+
+    private Task Restore(GuestSeen guest) => ReportAfterTask("vzrestore", guest, []);
+
+    private Task ReportAfterTask(string type, GuestSeen guest, GuestSeen[] others)
+    {
+        tasks = [new(guest.Vmid, type, "root@pam", fleet.Now)];
+        return Report([guest with { StartedAt = fleet.Now.AddMinutes(1) }, .. others]);
+    }
+
+    private async Task AssertIsDisplaced(string guest)
+    {
+        Assert.Null(await RunNight());
+        Assert.Equal(DisplacedGuest.Note, (await fleet.Machine(guest)).Guest!.Notes);
     }
 
     private async Task AssertHasAllSettings()

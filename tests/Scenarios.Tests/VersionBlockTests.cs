@@ -49,7 +49,7 @@ public sealed class VersionBlockTests
 
         await fleet.RunNow(await fleet.Add(fleet.Nightly() with { When = "0 0 1 1 *" }));
 
-        Assert.Equal(isUsed, fleet.Done.Last().Job.UsesPackageBlacklist);
+        Assert.Equal(isUsed, ((PatchJob)fleet.Done.Last().Job).UsesPackageBlacklist);
     }
 
     private static JobReport Undo(Job job, string code, DateTimeOffset now)

@@ -118,19 +118,6 @@ public sealed record ClusterIndex
         return index.UpdateIdentities(this, now).HandOverToRestored().ReleaseDeleted().Forget(now);
     }
 
-    /// <summary>Records that a replaced guest had settings: in the notes if we can't tell, else for the day it is restored.</summary>
-    public ClusterIndex RecordLostSettings(GuestReplacement replacement)
-    {
-        if (!replacement.IsCertain)
-        {
-            return Inherit(replacement.Previous.Vmid, null, new() { Notes = GuestReplacement.Doubt }, isMachine: false);
-        }
-
-        var displaced = new DisplacedGuest(replacement.Previous, replacement.Annotation?.Policy ?? UpdatePolicy.ReportOnly);
-        var all = (Stored.Displaced ?? []).Append(displaced).TakeLast(DisplacedGuest.MaxCount);
-        return this with { Stored = Stored with { Displaced = [.. all] } };
-    }
-
     /// <summary>Takes a node's newest sample.</summary>
     public ClusterIndex RecordMetrics(NodeName node, NodeMetrics metrics, DateTimeOffset now)
     {
@@ -369,7 +356,8 @@ public sealed record ClusterIndex
         return index;
     }
 
-    private ClusterIndex With(GuestNote note) => this with
+    /// <summary>Replaces what is known of a guest.</summary>
+    internal ClusterIndex With(GuestNote note) => this with
     {
         Stored = Stored with
         {
@@ -406,35 +394,8 @@ public sealed record ClusterIndex
             return this;
         }
 
-        var index = this with { Stored = Stored with { Identities = identities } };
-        foreach (var (previous, isCertain, annotation) in changes.Replacements)
-        {
-            index = index.With(new GuestNote(previous.Vmid, isCertain ? null : annotation?.KeepRestrictions(), null));
-        }
-
-        // Our own restore has given the copy its settings before its host reports it.
-        var restored = Stored.Guests.Where(note => note.AwaitsSuccessor).Select(note => note.ReplacedBy).ToHashSet();
-        GuestCopy[] copies = [.. changes.Copies.Where(copy => !restored.Contains(copy.Vmid))];
-        foreach (var (vmid, original) in copies)
-        {
-            var annotation = Note(original.Vmid).Annotation;
-            index = index.With(new GuestNote(vmid, original.DeletedAt is null ? annotation?.KeepRestrictions() : annotation, null));
-        }
-
-        index = changes.Newcomers.ExceptBy(changes.Copies.Select(copy => copy.Vmid), guest => guest.Vmid).Aggregate(index, WelcomeBack);
-        GuestReplacement[] replacements = [.. changes.Replacements.Where(replacement => !restored.Contains(replacement.Previous.Vmid))];
-        return index with { Changes = changes with { Replacements = replacements, Copies = copies } };
-    }
-
-    private static ClusterIndex WelcomeBack(ClusterIndex index, GuestIdentity guest)
-    {
-        if (index.Stored.Displaced?.LastOrDefault(displaced => displaced.Identity.IsOriginalOf(guest)) is not { } back)
-        {
-            return index;
-        }
-
-        index = index with { Stored = index.Stored with { Displaced = [.. index.Stored.Displaced.Except([back])] } };
-        return index.Inherit(guest.Vmid, null, new() { Policy = back.Policy, Notes = DisplacedGuest.Note }, isMachine: false);
+        var (index, followed) = IdentityNotes.Follow(this with { Stored = Stored with { Identities = identities } }, changes);
+        return index with { Changes = followed };
     }
 
     // Only when every host has spoken is it known who is gone. The annotation stays with the identity, for a restore at any later time.
@@ -446,11 +407,11 @@ public sealed record ClusterIndex
         }
 
         var there = Guests.Values.SelectMany(guests => guests).Where(guest => !guest.IsForgotten(now)).Select(guest => guest.Seen.Vmid);
+        var identified = (Stored.Identities ?? []).Select(identity => identity.Vmid).ToHashSet();
         var index = this;
         foreach (var note in Stored.Guests.ExceptBy(there, note => note.Vmid))
         {
-            var hasIdentity = Stored.Identities?.Any(identity => identity.Vmid == note.Vmid) is true;
-            var kept = new GuestNote(note.Vmid, hasIdentity ? note.Annotation : null, null);
+            var kept = new GuestNote(note.Vmid, identified.Contains(note.Vmid) ? note.Annotation : null, null);
             index = kept == note ? index : index.With(kept);
         }
 

@@ -57,6 +57,10 @@ public sealed record GuestIdentity(Vmid Vmid, GuestType Type, string Name, strin
     public bool IsOriginalOf(GuestIdentity other) =>
         Type == other.Type && Name == other.Name && (Uuid is null ? SharesMacWith(other) : Uuid == other.Uuid);
 
+    /// <summary>Finds the guest with another VMID whose backup this one came from: one that exists, else the last to be deleted.</summary>
+    public GuestIdentity? FindOriginal(IEnumerable<GuestIdentity> others) => others
+        .Where(other => other.Vmid != Vmid && other.IsOriginalOf(this)).MaxBy(other => other.DeletedAt ?? DateTimeOffset.MaxValue);
+
     /// <summary>Compares it with the guest that has its VMID now.</summary>
     /// <param name="guest">That guest. Its identity must be readable.</param>
     /// <param name="before">The previous report about the VMID; null for none.</param>
@@ -80,30 +84,30 @@ public sealed record GuestIdentity(Vmid Vmid, GuestType Type, string Name, strin
         if (SharesMacWith(other))
         {
             var hasOtherUuid = hasUuids && SpareTags.Kept(guest.Tags) is null;
-            var looksNew = wasDeleted && (Name != other.Name || tasks is TaskEvidence.Created);
+            var looksNew = tasks is TaskEvidence.Created || (wasDeleted && Name != other.Name);
             return hasOtherUuid || looksNew ? IdentityMatch.Unknown : IdentityMatch.Same;
         }
 
         var hasOtherIdentifiers = hasUuids || (Macs is not "" && other.Macs is not "");
         var isRenamed = Name != other.Name;
+        var isEdited = tasks is TaskEvidence.Untouched && IsReportedIn(before) && !hasUuids;
         if ((isRenamed || tasks is TaskEvidence.Created) && (hasOtherIdentifiers || wasDeleted))
         {
-            return IdentityMatch.Different;
+            return isEdited ? IdentityMatch.Unknown : IdentityMatch.Different;
         }
 
         // Either its name or its addresses are new. It was edited, restored with new addresses, or created again under its old name.
-        var isEdited = tasks is TaskEvidence.Untouched && IsReportedIn(before) && !hasUuids;
         var isAlike = !isRenamed && !hasOtherIdentifiers && !wasDeleted && tasks is not TaskEvidence.Created;
         return isEdited || isAlike ? IdentityMatch.Same : IdentityMatch.Unknown;
     }
 
+    /// <summary>True when a report shows this very guest. After a restart of the server, the previous one can be about the next.</summary>
+    internal bool IsReportedIn([NotNullWhen(true)] GuestSeen? before) =>
+        before is not null && Read(before) == this with { Since = null, FormerMacs = null };
+
     private string[] ListAllMacs() => $"{Macs} {FormerMacs}".Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
     private bool SharesMacWith(GuestIdentity other) => ListAllMacs().Intersect(other.ListAllMacs()).Any();
-
-    // After a restart of the server, the previous report can already be about the new guest.
-    private bool IsReportedIn([NotNullWhen(true)] GuestSeen? before) =>
-        before is not null && Read(before) == this with { Since = null, FormerMacs = null };
 
     private bool HasKeptRunning(GuestSeen guest, GuestSeen? before)
     {

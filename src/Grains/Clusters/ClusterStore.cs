@@ -127,13 +127,19 @@ internal sealed partial class ClusterStore(
     {
         var before = topology.Index;
         var recorded = Record(before);
-        var withSettings = await new GuestSettingsFollower(topology.Id, grains, clock).Follow(recorded.Changes);
-        await Apply(index => withSettings.Aggregate(ReferenceEquals(index, before) ? recorded : Record(index), RecordLoss), node);
+        var follower = new GuestSettingsFollower(topology.Id, grains, clock);
+        var withSettings = await follower.ListWithSettings(recorded.Changes.Replacements);
+        if (withSettings.Length > 0)
+        {
+            // This comes first, because after the reset nothing shows that there were any.
+            await Apply(index => withSettings.Aggregate(index, IdentityNotes.RecordLostSettings), node);
+        }
+
+        await follower.Follow(recorded.Changes, withSettings);
+        await Apply(index => ReferenceEquals(index, before) ? recorded : Record(index), node);
         unread.Remove(node); // Any earlier, and an interleaved query would see neither this inventory nor the stored one.
 
         ClusterIndex Record(ClusterIndex index) => index.RecordInventory(node, inventory, remembered: false, clock.GetUtcNow());
-
-        static ClusterIndex RecordLoss(ClusterIndex index, GuestReplacement replacement) => index.RecordLostSettings(replacement);
     }
 
     /// <summary>Creates the refusal for a guest that is not in the index, which an unread node may still have.</summary>

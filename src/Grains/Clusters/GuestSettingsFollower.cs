@@ -1,5 +1,4 @@
 using NannyOrleans.Domain.Clusters;
-using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Advisories;
@@ -13,88 +12,96 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Grains.Clusters;
 
 /// <summary>
-/// Has the settings in other grains follow the identities of guests. Filters stay as they are, because they name the VMID. This runs before
-/// the cluster stores the new identities, so after a crash the next report repeats it.
+/// Has the settings in other grains follow the identities of guests. Filters stay as they are, because they name the VMID. This runs
+/// before the cluster stores the new identities, so after a crash the next report repeats it.
 /// </summary>
 internal sealed class GuestSettingsFollower(ClusterId cluster, IGrainFactory grains, TimeProvider clock)
 {
-    /// <summary>Returns the replacements whose previous guest had settings of its own. Idempotent.</summary>
-    public async Task<List<GuestReplacement>> Follow(IdentityChanges changes)
+    private IGroupsGrain Groups => grains.GetGrain<IGroupsGrain>(0);
+
+    private IPackageExceptionsGrain Holds => grains.GetGrain<IPackageExceptionsGrain>(0);
+
+    /// <summary>Lists the replacements whose previous guest has settings of its own.</summary>
+    public async Task<GuestReplacement[]> ListWithSettings(IReadOnlyList<GuestReplacement> replacements)
     {
-        var withSettings = new List<GuestReplacement>();
-        foreach (var replacement in changes.Replacements)
+        if (replacements is [])
         {
-            if (await Reset(replacement))
-            {
-                withSettings.Add(replacement);
-            }
+            return [];
+        }
+
+        var stored = await Groups.All();
+        var held = (await Holds.All()).Select(hold => hold.Target).ToHashSet();
+        return [.. replacements.Where(replacement => replacement.Annotation is not null || HasSettings(CreateReference(replacement)))];
+
+        bool HasSettings(MachineRef guest) =>
+            stored.Protections.ContainsKey(guest.Id) || stored.GuestSettings?.ContainsKey(guest.Id) is true || held.Contains(guest.Place);
+    }
+
+    /// <summary>Resets the settings of replaced guests, and gives copies theirs. Idempotent.</summary>
+    public async Task Follow(IdentityChanges changes, GuestReplacement[] withSettings)
+    {
+        foreach (var replacement in withSettings)
+        {
+            await Reset(replacement);
+        }
+
+        MachineRef[] replaced = [.. changes.Replacements.Where(one => !one.IsPresumed).Union(withSettings).Select(CreateReference)];
+        if (replaced is not [])
+        {
+            await grains.Alerting().DropSettings(new(replaced));
+            await grains.GetGrain<IAdvisoriesGrain>(0).DropSettings(new(replaced));
+        }
+
+        MachineRef[] gone = [.. changes.Replacements.Where(replacement => replacement.IsCertain).Select(CreateReference)];
+        if (gone is not [])
+        {
+            await grains.GetGrain<IUpdatesGrain>(0).Forget([.. gone.Select(guest => guest.Id)]);
+            await Holds.DropSettings(new(gone));
         }
 
         foreach (var copy in changes.Copies)
         {
             await CopySettings(copy);
         }
-
-        return withSettings;
     }
+
+    private MachineRef CreateReference(GuestReplacement replacement) => CreateReference(replacement.Previous, replacement.Previous.Vmid);
+
+    private MachineRef CreateReference(GuestIdentity guest, Vmid vmid) =>
+        new(GuestIds.Of(cluster, guest.Type, vmid), new(cluster, vmid, null));
 
     private async Task CopySettings(GuestCopy copy)
     {
-        var (from, to) = (CreateReference(copy.Original.Vmid), CreateReference(copy.Vmid));
-        var isOnlyOne = copy.Original.DeletedAt is not null;
-        var groups = grains.GetGrain<IGroupsGrain>(0);
-        var stored = await groups.All();
-        await grains.GetGrain<IPackageExceptionsGrain>(0).MoveSettings(new([new(from, to)], ClusterEnds: false));
+        var (from, to) = (CreateReference(copy.Original, copy.Original.Vmid), CreateReference(copy.Original, copy.Vmid));
+        var stored = await Groups.All();
+        await Holds.MoveSettings(new([new(from, to)], ClusterEnds: false));
         if (stored.Protections.TryGetValue(from.Id, out var protection))
         {
-            await groups.Protect(to.Id, isOnlyOne ? protection : CautiousSettings.Reduce(protection));
+            await Groups.Protect(to.Id, copy.GetsAll ? protection : CautiousSettings.Reduce(protection));
         }
 
         if (stored.GuestSettings?.GetValueOrDefault(from.Id) is { } settings)
         {
             await Audit("put-guest-settings", to.Id, $"It was restored from a backup of {from.Id}, and gets its guest settings.");
-            await groups.SetGuestSettings(to.Id, isOnlyOne ? settings : CautiousSettings.Reduce(settings));
+            await Groups.SetGuestSettings(to.Id, copy.GetsAll ? settings : CautiousSettings.Reduce(settings));
         }
-
-        MachineRef CreateReference(Vmid vmid) => new(GuestIds.Of(cluster, copy.Original.Type, vmid), new(cluster, vmid, null));
     }
 
-    private async Task<bool> Reset(GuestReplacement replacement)
+    private async Task Reset(GuestReplacement replacement)
     {
-        var id = GuestIds.Of(cluster, replacement.Previous.Type, replacement.Previous.Vmid);
-        var place = new ExceptionTarget(cluster, replacement.Previous.Vmid, null);
-        var groups = grains.GetGrain<IGroupsGrain>(0);
-        var stored = await groups.All();
-        var protection = stored.Protections.GetValueOrDefault(id);
-        var settings = stored.GuestSettings?.GetValueOrDefault(id);
-        var hadSettings = protection is not null || settings is not null || replacement.Annotation is not null
-            || (await grains.ExceptionsFor(place)).Count > 0;
-        if (hadSettings)
+        var id = CreateReference(replacement).Id;
+        var stored = await Groups.All();
+        var ofStranger = $"A different guest has the VMID of {replacement.Previous.Name}, and starts with the defaults.";
+        await Audit("reset-guest", id, replacement.IsCertain ? ofStranger : GuestReplacement.Doubt);
+        if (stored.Protections.TryGetValue(id, out var protection))
         {
-            var ofStranger = $"A different guest has the VMID of {replacement.Previous.Name}, and starts with the defaults.";
-            await Audit("reset-guest", id, replacement.IsCertain ? ofStranger : GuestReplacement.Doubt);
+            await Groups.Protect(id, replacement.IsCertain ? null : CautiousSettings.Reduce(protection));
         }
 
-        if (protection is not null)
+        if (stored.GuestSettings?.GetValueOrDefault(id) is { } settings)
         {
-            await groups.Protect(id, replacement.IsCertain ? null : CautiousSettings.Reduce(protection));
+            await Groups.SetGuestSettings(id, replacement.IsCertain ? null : CautiousSettings.Reduce(settings));
         }
-
-        if (settings is not null)
-        {
-            await groups.SetGuestSettings(id, replacement.IsCertain ? null : CautiousSettings.Reduce(settings));
-        }
-
-        var drop = new SettingsDrop([new(id, place)]);
-        await grains.Alerting().DropSettings(drop);
-        await grains.GetGrain<IAdvisoriesGrain>(0).DropSettings(drop);
-        if (replacement.IsCertain)
-        {
-            await grains.GetGrain<IUpdatesGrain>(0).Forget([id]);
-            await grains.GetGrain<IPackageExceptionsGrain>(0).DropSettings(drop);
-        }
-
-        return hadSettings;
     }
 
     private Task Audit(string action, string id, string detail)

@@ -16,9 +16,11 @@ public sealed class GuestIdentityTests
     [InlineData("web", "b", true, TaskEvidence.None, Unknown)] // restored with --unique
     [InlineData("wiki", "a", true, TaskEvidence.None, Unknown)]
     [InlineData("web", "a", true, TaskEvidence.Created, Unknown)] // created again with the old address
+    [InlineData("web", "a", false, TaskEvidence.Created, Unknown)]
     [InlineData("web", "b", false, TaskEvidence.None, Unknown)]
     [InlineData("web", "b", false, TaskEvidence.Created, Different)]
-    [InlineData("wiki", "b", false, TaskEvidence.Untouched, Different)]
+    [InlineData("wiki", "b", false, TaskEvidence.None, Different)]
+    [InlineData("wiki", "b", false, TaskEvidence.Untouched, Unknown)] // one "pct set" can change both
     [InlineData("wiki", "", true, TaskEvidence.None, Different)]
     public void A_container_is_recognised(string name, string macs, bool wasDeleted, TaskEvidence tasks, IdentityMatch expected)
     {
