@@ -1,7 +1,9 @@
 using NannyOrleans.Domain.Exceptions;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Compliance;
 using NannyOrleans.Grains.Exceptions;
+using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Scenarios.Tests;
@@ -60,7 +62,7 @@ public sealed class OwnerRollbackTests : IAsyncLifetime
         await RunNight();
         Assert.Equal(0, await CountOverdue());
 
-        await fleet.SetClockTo(fleet.Now.AddDays(30));
+        await SkipDays(30);
 
         Assert.Empty(await RunNight());
         Assert.Equal(1, await CountOverdue());
@@ -87,7 +89,7 @@ public sealed class OwnerRollbackTests : IAsyncLifetime
     public async Task Restoring_an_old_backup_holds_nothing()
     {
         await RunNight();
-        await fleet.SetClockTo(fleet.Now.AddDays(30));
+        await SkipDays(30);
         fleet.Publish("curl");
         await RunNight();
 
@@ -112,10 +114,42 @@ public sealed class OwnerRollbackTests : IAsyncLifetime
         Assert.Equal(["openssl"], await RunNight());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_backup_that_is_restored_under_another_VMID_undoes_the_update_too(bool isCheckedFirst)
+    {
+        await RunNight();
+        fleet.Publish("curl");
+
+        Host.Guests = [Host.Guests[0] with { Vmid = Guest("copy").Vmid }];
+        await fleet.SetClockTo(fleet.Now.AddHours(1));
+        if (isCheckedFirst)
+        {
+            await fleet.Batch(PatchMode.DryRun);
+        }
+
+        Assert.Equal(["curl"], await RunNight());
+        Assert.Equal(Host.Guests[0].Vmid, Assert.Single(await Holds.All()).Target.Vmid);
+        Assert.Empty(await RunNight());
+    }
+
     private async Task<string[]> RunNight()
     {
-        await fleet.SetClockTo(fleet.Now.AddDays(1));
+        await SkipDays(1);
         await fleet.RunNow(nightly);
         return [.. fleet.Done.Last().Installed.Keys.Order()];
+    }
+
+    // A check follows each hold. If the clock jumped during it, later checks would be expected to take a day, and fit in no window.
+    private async Task SkipDays(int days)
+    {
+        var query = new OperationQuery(OperationKind.Patch, 0, 50) { Targets = [(await fleet.Machine($"lxc-{Host.Guests[0].Vmid}")).Id] };
+        await fleet.Pass(InProcessFleet.Step);
+        await fleet.Until(
+            () => fleet.Grains.GetGrain<IOperationsGrain>(0).List(query),
+            page => page.Operations.All(task => task.CompletedAt is not null),
+            "the end of all tasks");
+        await fleet.SetClockTo(fleet.Now.AddDays(days));
     }
 }

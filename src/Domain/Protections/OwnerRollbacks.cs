@@ -15,6 +15,9 @@ namespace NannyOrleans.Domain.Protections;
 /// <param name="now">The server's clock.</param>
 public sealed class OwnerRollbacks(IReadOnlyList<OperationRecord> history, MachineUpdates ledger, DateTimeOffset now)
 {
+    // More sources than this are not downgraded by hand: they come from a backup that is older than our records.
+    private const int MaxDowngrades = 5;
+
     /// <summary>True for a task that lists an update which it has not installed.</summary>
     public static bool MayRevealOne(OperationRecord ended) =>
         ended is { Work: WorkKind.Check or WorkKind.Install or WorkKind.Download or WorkKind.Rehearsal, Findings: not null }
@@ -34,13 +37,13 @@ public sealed class OwnerRollbacks(IReadOnlyList<OperationRecord> history, Machi
     public ExceptionRecord? FindHold(OperationRecord ended)
     {
         var expected = ListExpected();
-        var undone = ListPending(ended).Where(pending => IsUndone(pending, expected.GetValueOrDefault(pending.Name), ended))
-            .Select(pending => expected[pending.Name]).Distinct().ToArray();
-        if (undone is [] || HasLostOlderUpdate(ended, expected))
+        var reopened = ListPending(ended).Where(pending => IsUndone(pending, expected.GetValueOrDefault(pending.Name), ended)).ToArray();
+        if (reopened is [] || HasLostOlderUpdate(ended, expected) || CountOlderVersions(reopened) > MaxDowngrades)
         {
             return null;
         }
 
+        var undone = reopened.Select(pending => expected[pending.Name]).Distinct().ToArray();
         var versions = undone.ToDictionary(version => version.Package.Name, version => version.Package.To);
         return RollbackHolds.OfOwner(versions, ended, undone.Select(version => version.Update).MinBy(EndOf)!, now);
     }
@@ -70,8 +73,15 @@ public sealed class OwnerRollbacks(IReadOnlyList<OperationRecord> history, Machi
             return false;
         }
 
-        return ended.Source is SourceName.Packages || ListLastingUpdates().Where(IsRecent).SelectMany(update => update.Findings!.Packages)
-            .Any(package => package.Name == pending.Name && package.From == pending.From);
+        return ended.Source is SourceName.Packages || CountOlderVersions([pending]) is 0;
+    }
+
+    // Counts the installed versions that no recent update has replaced. The packages of one source share theirs.
+    private int CountOlderVersions(PackageChange[] pending)
+    {
+        var replaced = ListLastingUpdates().Where(IsRecent).SelectMany(update => update.Findings!.Packages)
+            .Select(package => (package.Name, package.From)).ToHashSet();
+        return pending.Where(package => !replaced.Contains((package.Name, package.From))).DistinctBy(package => package.From).Count();
     }
 
     // Restoring an old backup is no verdict on the updates since.

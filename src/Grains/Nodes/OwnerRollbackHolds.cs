@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
@@ -22,12 +23,14 @@ internal sealed class OwnerRollbackHolds(NodeLedgers ledgers, IGrainFactory grai
         }
 
         var ledger = await ledgers.Read(task);
-        if (!(clock.GetUtcNow() - ledger.Patches?.InstalledAt <= PatchState.RecentUpdate))
+        var isRecentlyUpdated = clock.GetUtcNow() - ledger.Patches?.InstalledAt <= PatchState.RecentUpdate;
+        var original = ledger.Patches is null ? await AskAboutOriginal(task) : null;
+        if (!isRecentlyUpdated && original is null)
         {
             return job;
         }
 
-        var pins = new OwnerRollbacks(await ReadRecentTasks(task), ledger, clock.GetUtcNow()).ListPins();
+        var pins = new OwnerRollbacks(await ReadRecentTasks(original ?? task), ledger, clock.GetUtcNow()).ListPins();
         return pins is null ? job : patch with { RecentVersions = pins };
     }
 
@@ -40,16 +43,20 @@ internal sealed class OwnerRollbackHolds(NodeLedgers ledgers, IGrainFactory grai
         }
 
         var ledger = await ledgers.Read(ended);
-        var tasks = await ReadRecentTasks(ended);
+        var (asked, tasks) = (ended, await ReadRecentTasks(ended));
+        if (tasks.All(task => task.Findings is null) && await AskAboutOriginal(ended) is { } original)
+        {
+            (asked, tasks) = (original, await ReadRecentTasks(original));
+        }
+
         if (FindHold(tasks) is null)
         {
             return false;
         }
 
         // This is rare, so only now is it worth reading the older updates, and since when the VMID has been this guest's.
-        var updates = await ReadTasks(ended, new(OperationKind.Patch, 0, MaxTasks) { Mode = PatchMode.Apply });
-        var identities = ended.Vmid is null ? null : (await grains.GetCluster(ended.Cluster).Stored()).Identities;
-        var since = identities?.FirstOrDefault(identity => identity.Vmid == ended.Vmid)?.Since;
+        var updates = await ReadTasks(asked, new(OperationKind.Patch, 0, MaxTasks) { Mode = PatchMode.Apply });
+        var since = (await ReadIdentities(asked)).FirstOrDefault(identity => identity.Vmid == asked.Vmid)?.Since;
         if (FindHold([.. tasks.UnionBy(updates, task => task.Id).Where(task => !(task.CreatedAt < since))]) is not { } hold)
         {
             return false;
@@ -59,6 +66,17 @@ internal sealed class OwnerRollbackHolds(NodeLedgers ledgers, IGrainFactory grai
 
         ExceptionRecord? FindHold(OperationRecord[] history) => new OwnerRollbacks(history, ledger, clock.GetUtcNow()).FindHold(ended);
     }
+
+    // A guest that was restored under another VMID has no history of its own, so this returns the task as if it were its original's.
+    private async Task<OperationRecord?> AskAboutOriginal(OperationRecord task)
+    {
+        var identities = await ReadIdentities(task);
+        var original = identities.FirstOrDefault(identity => identity.Vmid == task.Vmid)?.FindOriginal(identities);
+        return original is null ? null : task with { Vmid = original.Vmid };
+    }
+
+    private async Task<IReadOnlyList<GuestIdentity>> ReadIdentities(OperationRecord task) =>
+        task.Vmid is null ? [] : (await grains.GetCluster(task.Cluster).Stored()).Identities ?? [];
 
     private Task<OperationRecord[]> ReadRecentTasks(OperationRecord task) =>
         ReadTasks(task, new(OperationKind.Patch, 0, MaxTasks) { Since = clock.GetUtcNow() - PatchState.RecentUpdate });
