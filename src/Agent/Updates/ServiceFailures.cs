@@ -11,6 +11,9 @@ namespace NannyOrleans.Agent.Updates;
 /// <param name="IsBrokenByUpdate">True when all speaks for the update as the cause.</param>
 internal sealed record ServiceFailure(string Name, string Problem, bool IsBrokenByUpdate)
 {
+    /// <summary>True when it still runs the code from before the update, so that it has not started since.</summary>
+    public bool RunsOldCode { get; init; }
+
     /// <summary>The check that it fails.</summary>
     public CheckId Start => CheckId.ServiceStart(Name);
 }
@@ -28,7 +31,9 @@ internal static class ServiceFailures
             using var document = JsonDocument.Parse(output);
             var broken = Names(document.RootElement, "services_broken_by_update");
             var lines = Message(document.RootElement).Split('\n');
-            return [.. Names(document.RootElement, "services_failed").Take(Most).Select(name => Of(name, lines, broken.Contains(name)))];
+            var old = Names(document.RootElement, "services_to_restart");
+            var failed = Names(document.RootElement, "services_failed").Take(Most);
+            return [.. failed.Select(name => Of(name, lines, broken.Contains(name)) with { RunsOldCode = old.Contains(name) })];
         }
         catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException)
         {
@@ -75,8 +80,11 @@ internal static class ServiceFailures
             return true;
         }
 
-        // It was only slow if it runs by now. Without a unit no later look could tell when it is well again.
-        return !restarted.Contains(unit) && probed.Before.ToChecks().Any(old => old.Id == unit);
+        // An isolation restarts services before the update, so a new process alone doesn't show that this one was only slow.
+        var wasOnlySlow = restarted.Contains(unit) && !failure.RunsOldCode;
+
+        // Without a unit no later look could tell when it is well again.
+        return !wasOnlySlow && probed.Before.ToChecks().Any(old => old.Id == unit);
     }
 
     private static CheckId UnitOf(string service) => CheckId.ServiceStart(service).Subject;

@@ -88,6 +88,17 @@ public sealed class ServiceFailureTests
     }
 
     [Fact]
+    public void A_service_that_only_the_isolation_has_restarted_still_counts()
+    {
+        const string Document = $$"""{ {{Installed}}{{Failed}}{{Broken}}, "services_to_restart":["web"] }""";
+
+        var evidence = UpdateVerdict.WithDocument(Saved, PatchEffect.Changed, Document, [Down.ToCheck().Id], new(new(), "admin"));
+
+        var decided = UpdateVerdict.Decide(evidence, PatchEffect.Changed, JobOutcome.Failed, keepsEarlier: false);
+        Assert.Equal(PostUpdateAction.RollBack, decided);
+    }
+
+    [Fact]
     public void A_restart_alone_that_is_cut_off_has_broken_no_package()
     {
         var report = new JobReport(Job.Id, JobOutcome.Interrupted, null) { StartedAt = DateTimeOffset.UnixEpoch };
