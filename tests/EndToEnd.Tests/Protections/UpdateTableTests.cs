@@ -103,6 +103,9 @@ public sealed class UpdateTableTests(ITestOutputHelper output) : IAsyncLifetime
         if (end is UpdateEnd.Good or UpdateEnd.RolledBack or UpdateEnd.Reverted)
         {
             await Inside(vmid, "update extra :");
+
+            // After a rollback, the last inventory can still show it as stopped.
+            await Until(() => lab.Server.Get($"/api/agents/{vmid}"), row => $"{row["status"]}" is "running", "the guest to run");
             var second = await Scheduled(vmid);
             Assert.True(second["operation_id"] is not null, $"The second night started no update: {second}");
             var ended = await lab.Ends(Task.FromResult($"{second["operation_id"]}"), null);
