@@ -147,7 +147,7 @@ public static class SiloSetup
         builder.Services.AddClock();
         builder.Services.AddSingleton<IGrainInterfaceTypeProvider, Wire.InterfaceNames>();
         var database = options.OnPostgres ? builder.Services.AddPostgres(options) : null;
-        builder.Services.AddPatchSettings();
+        builder.Services.AddPatchSettings().AddSingleton<DependencyCache>();
         FeedImports.AddTo(builder, options);
         builder.UseOrleansClient(client =>
         {

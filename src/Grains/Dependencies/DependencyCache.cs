@@ -6,7 +6,7 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Dependencies;
 
-/// <summary>Keeps the dependencies of clusters for a few seconds in each silo, so that not every job reads its whole cluster.</summary>
+/// <summary>Keeps the dependencies of clusters for a few seconds in each process, so that not every job reads its whole cluster.</summary>
 public sealed class DependencyCache(TimeProvider clock)
 {
     private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(10);

@@ -23,6 +23,31 @@ public sealed class OpenApiTests(SharedServer shared)
                 fields.EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
     }
 
+    // A service that only a silo registers would be read from the request's body, and its route would refuse every call.
+    [Fact]
+    public async Task An_api_without_its_own_silo_takes_the_same_requests()
+    {
+        using var data = new DataDirectory();
+        var gateway = $"{Port.Free()}";
+        var ofSilo = new Dictionary<string, string>
+        {
+            ["NANNY_urls"] = ServerProcess.AnyPort,
+            ["NANNY_Silo__DataDirectory"] = data.Path,
+            ["NANNY_Silo__Port"] = "0",
+            ["NANNY_Silo__GatewayPort"] = gateway,
+        };
+        await using var silo = new RunningProgram([BuiltProgram.Of("Silo")], ofSilo);
+        await silo.Line("Application started");
+        await using var api = await ServerProcess.Start(
+            data.Path, SharedServer.Password, more: [("NANNY_Silo__Embedded", "false"), ("NANNY_Silo__GatewayPort", gateway)]);
+        var admin = await new Caller(api.Url).SignIn("admin", SharedServer.Password);
+
+        var document = (await admin.Get("/openapi/v1.json")).Is(200).Json;
+
+        Assert.Equal($"{shared.Document.Json.GetProperty("paths")}", $"{document.GetProperty("paths")}");
+        (await admin.PostLikeCurl("/api/patches", """{"agent_id":"web","mode":"dry-run"}""")).Is(404);
+    }
+
     [Theory] // Their converter is our own, of which the framework's document knows nothing by itself.
     [InlineData("GuestType", "lxc qemu")]
     [InlineData("PatchMode", "dry-run apply")]
