@@ -25,9 +25,10 @@ public static class IdentityNotes
         var restored = index.Stored.Guests.Where(note => note.AwaitsSuccessor).Select(note => note.ReplacedBy).ToHashSet();
         var noted = index.Stored.Guests.Select(note => note.Vmid).ToHashSet();
         var next = index;
-        foreach (var (previous, isCertain, annotation) in changes.Replacements.Where(one => noted.Contains(one.Previous.Vmid)))
+        foreach (var replacement in changes.Replacements.Where(replacement => noted.Contains(replacement.Previous.Vmid)))
         {
-            next = next.With(new GuestNote(previous.Vmid, isCertain ? null : annotation?.KeepRestrictions(), null));
+            var kept = replacement.IsCertain ? null : replacement.Annotation?.KeepRestrictions();
+            next = next.With(new GuestNote(replacement.Previous.Vmid, kept, null));
         }
 
         GuestCopy[] copies = [.. changes.Copies.Where(copy => !restored.Contains(copy.Vmid))];

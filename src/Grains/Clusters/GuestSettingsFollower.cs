@@ -12,7 +12,7 @@ using NannyOrleans.Protocol.Ids;
 namespace NannyOrleans.Grains.Clusters;
 
 /// <summary>
-/// Has the settings in other grains follow the identities of guests. Filters stay as they are, because they name the VMID. This runs
+/// Has the settings in other grains follow the identities of guests. Filters don't, because they name the VMID. This runs
 /// before the cluster stores the new identities, so after a crash the next report repeats it.
 /// </summary>
 internal sealed class GuestSettingsFollower(ClusterId cluster, IGrainFactory grains, TimeProvider clock)
@@ -45,7 +45,8 @@ internal sealed class GuestSettingsFollower(ClusterId cluster, IGrainFactory gra
             await Reset(replacement);
         }
 
-        MachineRef[] replaced = [.. changes.Replacements.Where(one => !one.IsPresumed).Union(withSettings).Select(CreateReference)];
+        var onRecord = changes.Replacements.Where(replacement => !replacement.IsPresumed);
+        MachineRef[] replaced = [.. onRecord.Union(withSettings).Select(CreateReference)];
         if (replaced is not [])
         {
             await grains.Alerting().DropSettings(new(replaced));
@@ -72,7 +73,8 @@ internal sealed class GuestSettingsFollower(ClusterId cluster, IGrainFactory gra
 
     private async Task CopySettings(GuestCopy copy)
     {
-        var (from, to) = (CreateReference(copy.Original, copy.Original.Vmid), CreateReference(copy.Original, copy.Vmid));
+        var from = CreateReference(copy.Original, copy.Original.Vmid);
+        var to = CreateReference(copy.Original, copy.Vmid);
         var stored = await Groups.All();
         await Holds.MoveSettings(new([new(from, to)], ClusterEnds: false));
         if (stored.Protections.TryGetValue(from.Id, out var protection))

@@ -43,10 +43,12 @@ internal sealed class OwnerRollbackHolds(NodeLedgers ledgers, IGrainFactory grai
         }
 
         var ledger = await ledgers.Read(ended);
-        var (asked, tasks) = (ended, await ReadRecentTasks(ended));
+        var asked = ended;
+        var tasks = await ReadRecentTasks(asked);
         if (tasks.All(task => task.Findings is null) && await AskAboutOriginal(ended) is { } original)
         {
-            (asked, tasks) = (original, await ReadRecentTasks(original));
+            asked = original;
+            tasks = await ReadRecentTasks(asked);
         }
 
         if (FindHold(tasks) is null)
