@@ -226,7 +226,8 @@ public sealed class ClusterPatchOrchestratorTests(SiloCluster silo)
         await Waiting(async () => (await Orchestrator.Plan(Apply)) is { Votes: not null } plan && plan.Nodes.Count == world.Hosts.Count && plan.Nodes.All(node => node is { PendingUpdates: not null, Guests: not null }));
     }
 
-    private Task<CampaignState> End() => Until(campaign => campaign.IsOver);
+    // The end is stored before its events reach the history, and they stay in News until then.
+    private Task<CampaignState> End() => Until(campaign => campaign.IsOver && campaign.News.Count == 0);
 
     private async Task<CampaignState> Until(Func<CampaignState, bool> condition)
     {
