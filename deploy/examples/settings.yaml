@@ -66,4 +66,5 @@ rules:
   - name: problems
     severity: warning
     group_recoveries: true
+    quiet: true
     targets: [phone]

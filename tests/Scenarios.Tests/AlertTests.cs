@@ -19,6 +19,7 @@ public sealed class AlertTests
         fleet.Watches = true;
         var settings = fleet.Grains.Alerting();
         await settings.PutTarget("hook", new() { Kind = "webhook" });
+        await settings.PutRule("problems", new() { Severity = AlertLevel.Warning });
         await settings.PutLimits("default", new() { SecurityDays = 3 });
         await settings.PutRule("weekly", new() { Digest = "Monday 08:00", TimeZone = "Europe/Atlantis" });
         await fleet.AddCluster(1, [Guest("well"), .. Enumerable.Range(0, 50).Select(number => Guest($"full{number}"))]);

@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
@@ -82,6 +83,35 @@ public sealed class DependencyTests
         await fleet.OpenAlerts(AlertKind.PatchFailed, 0);
 
         ProbeResult[] Failing(Job job) => job.Protection?.Look is { IsWorse: true } && !isFixed ? Broken : [];
+    }
+
+    [Fact]
+    public async Task A_guest_that_is_down_with_its_provider_has_no_notification_until_the_provider_has_recovered()
+    {
+        await using var fleet = await Start();
+        await fleet.Grains.Alerting().PutTarget("mail", new() { Kind = "mail" });
+        fleet.Watches = true;
+        string[] down = ["app", "proxy"];
+        var failure = new Evidence { Before = Healthy, StillFailing = Broken };
+        fleet.OtherSources = (name, job) => down.Contains(name) && IsAfterRun(job)
+            ? Task.FromResult(new JobReport(job.Id, JobOutcome.Failed, "Why.") { Code = JobCode.WorseAfterRun, Evidence = failure })
+            : null;
+        fleet.Probes = (name, job) => job.Protection?.Look is { IsWorse: true }
+            ? new() { StillFailing = down.Contains(name) ? Broken : [] }
+            : new() { Before = Healthy, StillFailing = [] };
+
+        await fleet.RunNow(await fleet.Add(Nightly(fleet) with { Filter = "name=='db'" }));
+        await fleet.OpenAlerts(AlertKind.PatchFailed, 2);
+        Assert.Equal(["app"], await AwaitNotified(1));
+
+        down = ["proxy"];
+        Assert.Equal(["app", "proxy"], await AwaitNotified(2));
+
+        Task<string[]> AwaitNotified(int count) =>
+            fleet.Until(() => Task.FromResult(ListNotified()), names => names.Length >= count, $"{count} alerts");
+
+        string[] ListNotified() =>
+            [.. fleet.Inbox.Received.SelectMany(sent => sent.Message.Alerts, (_, alert) => alert.Cause!.Split(' ')[0])];
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Protocol.Inventories;
@@ -38,6 +39,7 @@ public sealed class LateRepairTests : IAsyncLifetime
         fleet.OtherSources = (_, job) => job is PatchJob { Mode: PatchMode.Apply } or LookAgain ? Answer(job) : null;
         var protection = new Protection { Method = ProtectionMethod.None, Revert = true, LookAgainSeconds = 1 };
         await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect(ProtectionScopes.Default, protection);
+        await fleet.Grains.Alerting().PutTarget("mail", new() { Kind = "mail" });
         fleet.Watches = true;
         var schedule = await fleet.Add(fleet.Nightly() with { When = "0 0 1 1 *" });
 
@@ -53,6 +55,10 @@ public sealed class LateRepairTests : IAsyncLifetime
         Assert.Equal(new RevertOrder(jobs.First().Id) { IsAutomatic = true }, repair.Revert);
         await fleet.Until(
             () => fleet.OpenAlerts("patch-failed"), open => open.Length is 1 && open.Single().Code is JobCode.Reverted, "one alert");
+
+        await fleet.SetClockTo(fleet.Now.AddHours(1));
+        await fleet.Pass(TimeSpan.FromSeconds(30));
+        Assert.Empty(fleet.Inbox.Received);
     }
 
     private async Task<string> ListHeld() =>

@@ -75,7 +75,7 @@ public sealed class RunReportTests : IAsyncLifetime
     public async Task Guests_that_failed_together_and_recover_on_different_days_send_one_recovery_also_across_a_crash()
     {
         var byDefault = new AlertSettings().Rules["problems"];
-        await fleet.Grains.Alerting().PutRule("problems", byDefault with { Kinds = ["patch-failed"] });
+        await fleet.Grains.Alerting().PutRule("problems", byDefault with { Kinds = ["patch-failed"], Quiet = null });
         var nightly = await fleet.Add(fleet.Nightly());
         fleet.AtWork = _ => Task.FromResult(false);
         await Play(nightly);

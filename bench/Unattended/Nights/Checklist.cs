@@ -3,7 +3,7 @@ namespace NannyOrleans.Bench.Unattended.Nights;
 /// <summary>The commands that equal the dashboard's setup checklist.</summary>
 internal static class Checklist
 {
-    /// <param name="rebootsGuests">Ticks the box that reboots guests after the weekly update, which is off by default.</param>
+    /// <param name="rebootsGuests">The box that reboots guests after the weekly update, which is ticked by default.</param>
     /// <param name="hasSetupCommand">False for a baseline that is older than <c>nannyctl setup</c>.</param>
     /// <param name="now">The start of the night.</param>
     public static string[] ListCommands(bool rebootsGuests, bool hasSetupCommand, DateTime now)
@@ -15,6 +15,10 @@ internal static class Checklist
         if (rebootsGuests)
         {
             setup += hasSetupCommand ? " --reboot-guests" : " --restart-guests --reboot-server";
+        }
+        else if (hasSetupCommand)
+        {
+            setup += " --reboot-guests false";
         }
 
         return

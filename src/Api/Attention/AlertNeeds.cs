@@ -131,7 +131,11 @@ internal static class AlertNeeds
         if (alert is { Code: JobCode.RolledBack or JobCode.Reverted, EndedAt: null })
         {
             var message = After($"{FailureAdvice.Of(alert.Code).Cause}: ", rest);
-            return FailureNeeds.Of(machine.Id, name, new(alert.Code, message), alert.Operation, facts) with { Alert = alert };
+            return FailureNeeds.Of(machine.Id, name, new(alert.Code, message), alert.Operation, facts) with
+            {
+                Alert = alert,
+                Rank = row.Rank,
+            };
         }
 
         return row with { Cause = AsSentence(rest) };
@@ -142,7 +146,7 @@ internal static class AlertNeeds
 
     private static NeedRank RankOf(Alert alert) => alert switch
     {
-        { Severity: AlertLevel.Info } => NeedRank.Information,
+        { IsInformation: true } => NeedRank.Information,
         { Kind: "approval" } => NeedRank.Approval,
         { Kind: "campaign-halted" } => NeedRank.Halted,
         { Kind: AlertKind.Exploited } => NeedRank.Exploited,
@@ -163,6 +167,7 @@ internal static class AlertNeeds
         { Kind: AlertKind.Exploited, Cves: [var only] } => new("See the fix", PageLinks.ToVulnerability(only)),
         { Kind: AlertKind.Exploited } => new("See the fix", "/vulnerabilities?state=exploited"),
         { Kind: "unchecked" } => new("See machines", "/guests?state=unknown"),
+        { Kind: "overdue", IsRepeat: true } => new("Review holds", "/exceptions"),
         { Kind: "overdue" } => new("See updates", "/updates"),
         { Kind: AlertKind.LongPause, Cluster: null } => new("See schedules", alert.Page),
         { Kind: AlertKind.LongPause } => new("Resume or end", alert.Page),

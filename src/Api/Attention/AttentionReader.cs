@@ -132,7 +132,7 @@ internal sealed partial class AttentionReader(
 
     private async Task ReadMachines()
     {
-        var failed = await ListMachines(FailureNeeds.Filter, MostMachines);
+        var failed = await ListMachines(FailureNeeds.UnrepairedFilter, MostMachines);
         facts = facts with { Failed = failed.Rows, FailedTotal = failed.Total };
 
         // Many failed checks must not push a machine that is down off the list.
@@ -179,8 +179,7 @@ internal sealed partial class AttentionReader(
 
     private async Task ReadHolds()
     {
-        var codes = facts.Failed.Select(machine => machine.UpdateFailure?.Code).Concat(facts.Alerts.Select(alert => alert.Code));
-        if (codes.Any(JobCode.IsUndone))
+        if (facts.Alerts.Any(alert => JobCode.IsUndone(alert.Code)))
         {
             var visible = (await grains.Holds().All()).Where(hold => who.Sight.Sees(hold.Target.Cluster));
             facts = facts with { Holds = [.. visible.Select(hold => ExceptionView.Of(hold, name: null, facts.Now))] };

@@ -18,6 +18,10 @@ internal static class FailureNeeds
     public const string Filter =
         "update_failure!=null&&update_status!=null&&update_failure!='container-not-running'&&update_failure!='cancelled'";
 
+    /// <summary>The same without repairs. Only their alerts know whether one has left a decision to the owner.</summary>
+    public const string UnrepairedFilter = $"{Filter}&&update_failure!='{JobCode.RolledBack}'&&update_failure!='{JobCode.Reverted}'"
+        + $"&&update_failure!='{JobCode.ProjectRolledBack}'";
+
     /// <summary>The row of a failure.</summary>
     /// <param name="machine">The machine's id.</param>
     /// <param name="name">Its name.</param>
@@ -69,7 +73,7 @@ internal static class FailureNeeds
         var held = own.Where(hold => !hold.Expired).SelectMany(hold => hold.PackageNames).ToArray();
         if (held is [])
         {
-            return row with { Detail = "No package is held because of it.", Help = why };
+            return row with { Help = why };
         }
 
         return row with { Detail = held.Contains("*") ? "All packages held." : $"{Wording.Count(held.Length, "package")} held." };

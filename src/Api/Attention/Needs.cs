@@ -213,6 +213,11 @@ internal sealed class Needs
             same ??= warning;
         }
 
+        if (same?.Quiet is QuietReason.WillRetry)
+        {
+            row = row with { Rank = NeedRank.Information };
+        }
+
         same ??= Take(alert => alert.Kind is "unchecked" && IsAboutFailed(alert, machine));
         return row with { WhoPage = PageLinks.ToMachine(machine), Alert = same };
     }

@@ -41,6 +41,7 @@ internal sealed class FileAge
         new(4, "schedules", "options.remove_kernel"),
         new(4, "schedules", "options.debian_security"),
         new(4, "schedules", "options.accept_newer_versions"),
+        new(4, "rules", "quiet"),
     ];
 
     private readonly JsonObject document;

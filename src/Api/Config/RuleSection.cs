@@ -14,8 +14,13 @@ namespace NannyOrleans.Api.Config;
 /// <summary>The notification rules of a document.</summary>
 internal sealed class RuleSection(Draft draft) : Section(draft)
 {
-    private static readonly JsonObject Usual = Fields.Of(
-        [], new NotificationRule { Severity = AlertLevel.Info, WaitSeconds = NotificationRule.UsualWaitSeconds, GroupRecoveries = false });
+    private static readonly JsonObject Usual = Fields.Of([], new NotificationRule
+    {
+        Severity = AlertLevel.Info,
+        WaitSeconds = NotificationRule.UsualWaitSeconds,
+        GroupRecoveries = false,
+        Quiet = false,
+    });
 
     public override string Name => "rules";
 

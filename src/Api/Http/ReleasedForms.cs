@@ -98,8 +98,12 @@ internal static class ReleasedForms
         return !Forms[type.Name][0].Except(optional).Except(sent, StringComparer.OrdinalIgnoreCase).Any();
     }
 
-    /// <summary>True for a field that 83b182da has removed when a body left it out.</summary>
-    public static bool GoesWhenLeftOut(Type type, string field) => Forms[type.Name].Take(2).Any(form => form.Contains(field));
+    /// <summary>
+    /// True for a field that 83b182da has removed when a body left it out. Also for <c>quiet</c>, because a program that writes a rule
+    /// expects all the alerts that it selects.
+    /// </summary>
+    public static bool GoesWhenLeftOut(Type type, string field) =>
+        field is "quiet" || Forms[type.Name].Take(2).Any(form => form.Contains(field));
 
     /// <summary>True when a field has a value, and not the one that it has by itself.</summary>
     public static bool IsSet(JsonPropertyInfo field, object settings)

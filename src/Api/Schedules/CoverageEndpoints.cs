@@ -6,6 +6,7 @@ using NannyOrleans.Api.Protections;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
@@ -13,6 +14,7 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Domain.Sources;
+using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Groups;
@@ -52,7 +54,7 @@ internal static class CoverageEndpoints
         var book = await grains.Book().Get();
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
         var fleet = await grains.ReadMembers(groups.Rules, clusters: []);
-        var coverage = new Coverage(fleet, groups.GuestSettings, book, ServerMachine.Is) { Protections = groups.Protections };
+        var coverage = await ReadCoverage(fleet, groups, book, grains);
         var answers = ReadAnswers(body.Value, coverage, book, notice);
         string[] accepted = [.. answers.Where(answer => answer.Value).Select(answer => answer.Key)];
         if (answers.Count is 0 || (body.Value.Offers is null && accepted.Length is 0 && !coverage.IsOpen))
@@ -85,7 +87,7 @@ internal static class CoverageEndpoints
             var settings = new Dictionary<string, GuestSettings>();
             var schedules = new List<Schedule>();
             var problem = await JudgeSettings(coverage.SettingsOfYes(accepted), groups, grains, settings, errors);
-            foreach (var (before, spec) in ChangeSchedules(coverage, accepted, clock.GetUtcNow()))
+            foreach (var (before, spec) in ChangeSchedules(coverage, accepted, book, clock.GetUtcNow()))
             {
                 var schedule = await spec.Read(errors, before, book, groups.Rules, who, grains, sources, clock);
                 if (errors.Count is 0)
@@ -106,7 +108,8 @@ internal static class CoverageEndpoints
                 return refused;
             }
 
-            if (await new SettingWrites(http, grains, clock).AcceptProtectionOffers(accepted) is { } notStored)
+            var writes = new SettingWrites(http, grains, clock);
+            if ((await writes.AcceptProtectionOffers(accepted) ?? await writes.AcceptQuietOffer(accepted)) is { } notStored)
             {
                 return notStored;
             }
@@ -183,7 +186,7 @@ internal static class CoverageEndpoints
     }
 
     private static IEnumerable<(Schedule? Before, ScheduleSpec After)> ChangeSchedules(
-        Coverage coverage, string[] accepted, DateTimeOffset now)
+        Coverage coverage, string[] accepted, ScheduleBook book, DateTimeOffset now)
     {
         if (accepted.Contains(OfferNames.Nightly) && coverage.LackingNightly is { } weekly)
         {
@@ -213,6 +216,12 @@ internal static class CoverageEndpoints
         {
             yield return (null, ScheduleSpec.Of(monthly).CreateNightlyForNodes(monthly.FindTimeOfDay(now)));
         }
+
+        if (accepted.Contains(OfferNames.GuestReboots) && coverage.LackingReboots is var (updates, start))
+        {
+            var setup = Setup.Recommended.ExcludeDeclined(book) with { Weekly = ScheduleSpec.Of(updates) };
+            yield return (null, setup.StartAt(start, updates.TimeZone).CreateReboots());
+        }
     }
 
     // Each is judged on top of those before it, so that the limit of scopes refuses before anything is stored.
@@ -241,18 +250,18 @@ internal static class CoverageEndpoints
         Dictionary<string, GuestSettings> settings, List<Schedule> schedules, GroupsState before, SettingWrites writes,
         IGrainFactory grains, ScheduleTicks ticks)
     {
+        var book = await grains.Book().Get();
         foreach (var schedule in schedules)
         {
             var detail = schedule.Action switch
             {
                 _ when schedule.IsNightly => $"options.{NightlyRuns.Option}: true",
-                ScheduleAction.Reboot => $"options.{OldCodeRestarts.ServerOption}: true",
                 _ when schedule.InstallsDebianFixes => "options.debian_security: true",
-                ScheduleAction.Campaign => string.Join(", ", ScheduleSwitch.List(schedule.Action)
+                ScheduleAction.Reboot or ScheduleAction.Campaign => string.Join(", ", ScheduleSwitch.List(schedule.Action)
                     .Where(option => option.Read(schedule) is true).Select(option => $"options.{option.Name}: true")),
                 _ => $"options.sources: {string.Join(", ", schedule.Patch.SourceNames())}",
             };
-            var action = schedule.IsNightly || schedule.InstallsDebianFixes ? "create-schedule" : "replace-schedule";
+            var action = book.Find(schedule.Name) is null ? "create-schedule" : "replace-schedule";
             if (await writes.Store(action, schedule.Name, detail, () => grains.Book().Put(schedule)) is { } refused)
             {
                 return refused;
@@ -280,10 +289,18 @@ internal static class CoverageEndpoints
         return offer with { Allows = [.. offer.Allows, .. names] };
     }
 
+    private static async Task<Coverage> ReadCoverage(
+        IReadOnlyList<FleetMember> fleet, GroupsState groups, ScheduleBook book, IGrainFactory grains) =>
+        new(fleet, groups.GuestSettings, book, ServerMachine.Is)
+        {
+            Protections = groups.Protections,
+            ProblemsRule = (await grains.Alerting().Get()).Rules.GetValueOrDefault(AlertSettings.ProblemsRule),
+        };
+
     private static async Task<CoverageView> View(IReadOnlyList<FleetMember> fleet, ScheduleBook book, IGrainFactory grains)
     {
         var groups = await grains.GetGrain<IGroupsGrain>(0).All();
-        var coverage = new Coverage(fleet, groups.GuestSettings, book, ServerMachine.Is) { Protections = groups.Protections };
+        var coverage = await ReadCoverage(fleet, groups, book, grains);
         string[] schedules = [.. coverage.SchedulesOfYes(OfferNames.Unnamed).Select(change => change.Schedule.Name)];
         var watching = fleet.Where(member => member.Target is { Guest: null, Node.WatchesOnly: true });
         string[] allows = [.. coverage.UnnamedOffers.SelectMany(offer => offer.Allows)];

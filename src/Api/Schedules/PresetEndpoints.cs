@@ -38,12 +38,18 @@ internal static class PresetEndpoints
             return Problems.Invalid(errors);
         }
 
-        // An installation that already updates its guests decides about isolation in its offer.
-        setup = setup with { Isolate = setup.Isolate && book.Schedules.Count is 0, Weekly = FindWeekly(book, who) };
+        // An installation that already updates its guests decides about isolation and reboots in their offers.
+        var isNew = book.Schedules.Count is 0;
+        setup = setup with
+        {
+            Isolate = setup.Isolate && isNew,
+            RebootGuests = request.RebootGuests ?? (setup.RebootGuests && isNew),
+            Weekly = FindWeekly(book, who),
+        };
 
         // A schedule that is added later must fit the weekly one, which stays as it is.
         if (book.Find(Setup.Guests) is { } guests && who.Sees(guests)
-            && FindWeeklyStart(guests.When, Zones.FindStored(guests.TimeZone), clock.GetUtcNow()) is { } start)
+            && WeeklyTimes.FindStart(guests.When, Zones.FindStored(guests.TimeZone), clock.GetUtcNow()) is { } start)
         {
             setup = setup.StartAt(start, guests.TimeZone);
         }
@@ -82,7 +88,10 @@ internal static class PresetEndpoints
 
         // Otherwise the box that the administrator has just cleared would come back as an offer.
         (string Offer, bool? IsOn)[] boxes =
-            [(OfferNames.Nightly, request.NightlySecurity), (OfferNames.NodeSecurity, request.NodeSecurity)];
+        [
+            (OfferNames.Nightly, request.NightlySecurity), (OfferNames.NodeSecurity, request.NodeSecurity),
+            (OfferNames.GuestReboots, request.RebootGuests),
+        ];
         string[] declined = [.. boxes.Where(box => box.IsOn is false).Select(box => box.Offer)];
         if (declined is not [] && request.DryRun is not true && changes.Count > 0 && who.Rights.Everywhere.HasFlag(Powers.Administer))
         {
@@ -184,7 +193,6 @@ internal static class PresetEndpoints
             TimeZone = zone.Id,
             NightlySecurity = request.NightlySecurity ?? usual.NightlySecurity,
             NodeSecurity = request.NodeSecurity ?? usual.NodeSecurity,
-            RebootGuests = request.RebootGuests ?? usual.RebootGuests,
         };
         if (request.When?.Trim() is not { } when)
         {
@@ -198,27 +206,13 @@ internal static class PresetEndpoints
             return setup;
         }
 
-        if (FindWeeklyStart(when, zone, now) is not { } start)
+        if (WeeklyTimes.FindStart(when, zone, now) is not { } start)
         {
             errors["when"] = ["It must be once a week, such as Sunday 03:00. You can change each schedule afterwards."];
             return setup;
         }
 
         return setup.StartAt(start, zone.Id);
-    }
-
-    // Null unless it starts once a week. The change to summer time can delay one start, so this takes the earliest time of day.
-    private static DateTimeOffset? FindWeeklyStart(string when, TimeZoneInfo? zone, DateTimeOffset now)
-    {
-        const int Weeks = 53;
-        if (zone is null || Recurrence.Parse(when, zone) is not { } recurrence)
-        {
-            return null;
-        }
-
-        var starts = recurrence.After(now).Take(Weeks).Select(start => TimeZoneInfo.ConvertTime(start, zone)).ToArray();
-        var isWeekly = starts.Length is Weeks && starts.Zip(starts[1..]).All(pair => pair.First.Date.AddDays(7) == pair.Second.Date);
-        return isWeekly ? starts.MinBy(start => start.TimeOfDay) : null;
     }
 
     // A second schedule for the same work would reach the machines that the owner's own one leaves out.

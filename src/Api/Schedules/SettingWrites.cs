@@ -4,8 +4,10 @@ using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Api.Protections;
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Settings;
+using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
@@ -70,6 +72,18 @@ internal sealed class SettingWrites(HttpContext http, IGrainFactory grains, Time
 
         return stored.JudgeProtection(All, next, who, errors: []).Problem
             ?? await Store("put-protection", All, "method: not set -> snapshot-or-backup", () => groups.Protect(All, next));
+    }
+
+    /// <summary>Makes the default notification rule quiet, if that offer is among the accepted ones.</summary>
+    public async Task<ProblemHttpResult?> AcceptQuietOffer(string[] accepted)
+    {
+        const string Name = AlertSettings.ProblemsRule;
+        if (!accepted.Contains(OfferNames.Quiet) || !(await grains.Alerting().Get()).Rules.TryGetValue(Name, out var rule))
+        {
+            return null;
+        }
+
+        return await Store("put-rule", Name, "quiet: not set -> true", () => grains.Alerting().PutRule(Name, rule with { Quiet = true }));
     }
 
     /// <summary>Turns on the parts of the protection for all machines that some accepted offers stand for.</summary>

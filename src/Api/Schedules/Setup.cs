@@ -9,10 +9,10 @@ internal sealed record Setup
 {
     public const string Guests = "guests";
 
-    /// <summary>The one definition of the recommended setup. A new kind of change here also needs an <see cref="Offer"/>.</summary>
     public const string IsolationNote =
         "A container is briefly unreachable while an application is updated, so that a bad version can be rolled back.";
 
+    /// <summary>The one definition of the recommended setup. A new kind of change here also needs an <see cref="Offer"/>.</summary>
     public static readonly Setup Recommended = new()
     {
         Protect = true,
@@ -25,11 +25,12 @@ internal sealed record Setup
         RemoveOldKernels = true,
         RemoveBadKernels = true,
         ApprovesDowntime = true,
+        RebootGuests = true,
         RebootServer = true,
     };
 
     private const string Nodes = "hosts";
-    private const string Reboots = "restarts";
+    private const string Reboots = Coverage.RebootsName;
     private const string OnlyGuests = "proxmox_role=='guest'";
 
     /// <summary>The day of the guests' weekly update.</summary>
@@ -94,6 +95,7 @@ internal sealed record Setup
         RemoveOldKernels = RemoveOldKernels && !OfferNames.IsDeclined(OfferNames.OldKernels, book),
         RemoveBadKernels = RemoveBadKernels && !OfferNames.IsDeclined(OfferNames.BadKernels, book),
         NodeSecurity = NodeSecurity && !OfferNames.IsDeclined(OfferNames.NodeSecurity, book),
+        RebootGuests = RebootGuests && !OfferNames.IsDeclined(OfferNames.GuestReboots, book),
         RebootServer = RebootServer && !OfferNames.IsDeclined(OfferNames.ServerReboot, book),
     };
 
@@ -125,22 +127,27 @@ internal sealed record Setup
 
         if (RebootGuests)
         {
-            var later = ScheduleEdits.Format(Time.AddHours(1, out var days));
-            var reboots = Create(Reboots, "reboot", $"every {ShiftDay(days)} at {later}").TurnOn(ScheduleSwitch.OldCode) with
-            {
-                WindowMinutes = 180,
-                Tags = Weekly?.Tags,
-                Pools = Weekly?.Pools,
-                Names = Weekly?.Names,
-                Groups = Weekly?.Groups,
-                Clusters = Weekly?.Clusters,
-                Filter = Weekly?.Filter is { } filter ? $"{OnlyGuests}&&({filter})" : OnlyGuests,
-            };
+            var reboots = CreateReboots();
             var server = RebootServer ? "including" : "except";
-            yield return (
-                RebootServer ? reboots.TurnOn(ScheduleSwitch.RebootServer) : reboots,
-                $"Guests that still use outdated libraries are rebooted {reboots.When}, {server} the one that runs NannyOrleans.");
+            yield return (reboots, $"Guests are rebooted {reboots.When} if an update needs it, {server} the one that runs NannyOrleans.");
         }
+    }
+
+    /// <summary>Creates the schedule that reboots guests an hour after their weekly update, where that is needed and safe.</summary>
+    public ScheduleSpec CreateReboots()
+    {
+        var later = ScheduleEdits.Format(Time.AddHours(1, out var days));
+        var reboots = Create(Reboots, "reboot", $"every {ShiftDay(days)} at {later}").TurnOn(ScheduleSwitch.OldCode) with
+        {
+            WindowMinutes = 180,
+            Tags = Weekly?.Tags,
+            Pools = Weekly?.Pools,
+            Names = Weekly?.Names,
+            Groups = Weekly?.Groups,
+            Clusters = Weekly?.Clusters,
+            Filter = Weekly?.Filter is { } filter ? $"{OnlyGuests}&&({filter})" : OnlyGuests,
+        };
+        return RebootServer ? reboots.TurnOn(ScheduleSwitch.RebootServer) : reboots;
     }
 
     private ScheduleSpec Create(string name, string action, string when) =>

@@ -15,7 +15,10 @@ public sealed record SetupRequest : IAudited
     /// <summary>Whether Debian's security fixes are installed on the nodes every night.</summary>
     public bool? NodeSecurity { get; init; }
 
-    /// <summary>Whether guests that still use outdated libraries are rebooted after their weekly update.</summary>
+    /// <summary>
+    /// Whether guests that still use outdated libraries are rebooted after their weekly update.
+    /// On by default, unless the installation already has a schedule.
+    /// </summary>
     public bool? RebootGuests { get; init; }
 
     /// <summary>False to create no schedule, and only protect the updates that you start yourself.</summary>

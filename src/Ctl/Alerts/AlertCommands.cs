@@ -163,7 +163,8 @@ internal static class AlertCommands
     {
         var muted = alert.Value.Muted is null ? null : "muted";
         var seen = alert.Value.SeenBy is null ? null : "seen";
-        return string.Join(", ", new[] { alert.Text(row => row.Severity), muted, seen }.OfType<string>());
+        var severity = alert.Value.Quiet is not null && alert.Value.IsInformation ? "info" : alert.Text(row => row.Severity);
+        return string.Join(", ", new[] { severity, muted, seen }.OfType<string>());
     }
 
     private static string? DoubtOf(AlertSearchStatus search)

@@ -62,7 +62,7 @@ internal static class MachineCommands
         var setback = machine.Value.InstallFailure?.Code switch
         {
             null => null,
-            JobCode.RolledBack => "update rolled back",
+            JobCode.RolledBack or JobCode.ProjectRolledBack => "update rolled back",
             JobCode.Reverted => "update reverted",
             JobCode.RollbackFailed => "rollback failed",
             _ => "last installation failed",
@@ -70,7 +70,8 @@ internal static class MachineCommands
         var spare = machine.Value is GuestRow { ReplacedBy: { } successor } ? $"spare of {successor}" : null;
         var reasons = string.Join("; ", new[] { spare, setback, Causes(machine) }.Where(reason => reason is { Length: > 0 }).Distinct());
         var verdict = VerdictOf(machine).Word() ?? machine.Text(row => row.Verdict);
-        if (machine.Value is { Scheduled: { } work, InstallFailure: null } && VerdictOf(machine) is FacetState.NeedsWork)
+        var hasFailed = machine.Value.InstallFailure is { } failure && !JobCode.IsRepair(failure.Code);
+        if (machine.Value.Scheduled is { } work && !hasFailed && VerdictOf(machine) is FacetState.NeedsWork)
         {
             verdict = $"scheduled for {Times.Exact(work.At, TimeForm.Minute)}";
         }

@@ -40,6 +40,8 @@ internal static class NotificationCommands
         fields.Text("--time-zone", "The time zone of the summary. Default: the server's.", "ZONE", nameof(NotificationRule.TimeZone));
         fields.Seconds("--wait", "How long similar alerts are collected for one message. Default: 30.",
             nameof(NotificationRule.WaitSeconds));
+        fields.Flag("--quiet", "Only send what is down or needs a decision. To turn it off: --quiet false.",
+            meaning: true, nameof(NotificationRule.Quiet));
         fields.Flag("--group-recoveries",
             "Send one recovery notification for updates that failed together. To turn it off: --group-recoveries false.",
             meaning: true, nameof(NotificationRule.GroupRecoveries));
@@ -83,6 +85,11 @@ internal static class NotificationCommands
         if (rule.Digest is { } time)
         {
             return $"as a digest, {time} {rule.TimeZone}".TrimEnd();
+        }
+
+        if (rule.Quiet is true)
+        {
+            return "at once, if something is down or needs a decision";
         }
 
         return rule.GroupRecoveries is true ? "at once, with grouped recoveries" : "at once";

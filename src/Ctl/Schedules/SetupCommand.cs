@@ -15,7 +15,8 @@ internal static class SetupCommand
         fields.Text("--time-zone", "Such as Europe/Berlin. The default is the server's.", "ZONE", nameof(SetupRequest.TimeZone));
         fields.Text("--when", "The guests' weekly update, such as 'Sunday 03:00'. The other times follow from it.",
             "WHEN", nameof(SetupRequest.When));
-        fields.Flag("--reboot-guests", "After the weekly update, reboot the guests that still use outdated libraries.",
+        fields.Flag("--reboot-guests",
+            "Reboot guests after the weekly update when needed, as a new setup does by default. To turn it off: --reboot-guests false.",
             true, nameof(SetupRequest.RebootGuests));
         fields.Flag("--no-nightly-security", "Install security updates only with the weekly update.",
             false, nameof(SetupRequest.NightlySecurity));

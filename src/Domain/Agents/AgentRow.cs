@@ -208,6 +208,10 @@ public abstract record AgentRow
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int HeldUpdates { get; init; }
 
+    /// <summary>How many of those are security updates.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int HeldSecurityUpdates { get; init; }
+
     /// <summary>The sources of its newer images and applications; absent without any, or if one needs commands that it does not allow.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? OtherUpdateSources { get; init; }
@@ -325,6 +329,7 @@ public abstract record AgentRow
             WatchOnly = node.WatchesOnly,
             UpdatePolicy = UpdatePolicies.Stricter(row.UpdatePolicy, node.Policy),
             HeldUpdates = node.Patches?.Held ?? 0,
+            HeldSecurityUpdates = node.Patches?.HeldSecurity ?? 0,
             OtherUpdateSources = node.Updates.ListInstallableSources(node.Access?.AllowsCommands is true),
             OtherUpdatesDueAt = MinimumAge.FindLastDue(node.Updates, node.Access?.MinimumAgeDays),
             Tags = node.Tags,

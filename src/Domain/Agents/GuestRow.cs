@@ -114,6 +114,7 @@ public sealed record GuestRow : AgentRow
             WatchOnly = node.WatchesOnly && guest.Agent is null,
             UpdatePolicy = guest.Policy,
             HeldUpdates = guest.Patches?.Held ?? 0,
+            HeldSecurityUpdates = guest.Patches?.HeldSecurity ?? 0,
             OtherUpdateSources = guest.Updates.ListInstallableSources(guest.Access?.AllowsCommands is true),
             OtherUpdatesDueAt = MinimumAge.FindLastDue(guest.Updates, guest.Access?.MinimumAgeDays),
             ReplacedBy = guest.ReplacedBy?.ToString(),

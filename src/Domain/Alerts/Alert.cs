@@ -65,6 +65,14 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StillFails { get; init; }
 
+    /// <summary>Why a quiet rule leaves it to the digest; absent when something is down or needs a decision.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public QuietReason? Quiet { get; init; }
+
+    /// <summary>True when only quiet rules send it, because other rules have already reported its cause.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRepeat { get; init; }
+
     /// <summary>How long it has to last to be an alert.</summary>
     public int AfterMinutes { get; init; }
 
@@ -115,6 +123,15 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
         or "revert-failed" or "service-failed" or "unhealthy" or "command-after-failed"
         || StillFails // earlier releases stored this outage with the code of its rollback
         || (Kind is "task-failed" && Code is JobCode.Timeout or JobCode.CommandFailed or "interrupted");
+
+    /// <summary>True when nothing is wrong that the owner could do something about, whatever its severity says.</summary>
+    [JsonIgnore]
+    public bool IsInformation => Severity is AlertLevel.Info
+        || (Quiet is not (null or QuietReason.RepairComing or QuietReason.SameOutage) && Kind is not ("load" or "memory"));
+
+    /// <summary>True when its end means that something works again.</summary>
+    [JsonIgnore]
+    public bool EndsWithRecovery => IsOutage || JobCode.IsUnhealthy(Code) || AlertKind.Of(Kind).IsOutage;
 
     /// <summary>What to do about it.</summary>
     public string Cure => StoredAlerts.AddFields(this) switch

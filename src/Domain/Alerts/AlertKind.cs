@@ -32,6 +32,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
     {
         ["quorum"] = new("Quorum lost or unknown", "Run pvecm status on a host. Bring the missing hosts or network links back.")
         {
+            IsOutage = true,
             Begins = "at once when a cluster has lost quorum. When its quorum is not known: after five minutes, or an hour during a "
                 + "rolling update.",
         },
@@ -42,6 +43,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         ["node-offline"] = new(
             "Hosts or agents do not report", "Check that the machine runs. Then run there: systemctl status nannyagent.")
         {
+            IsOutage = true,
             Begins = "when a node or a machine's agent is silent: after five minutes, or an hour during a rolling update.",
         },
         ["node-problem"] = new("Hosts can't read their state", "Choose Diagnose on the host's page.")
@@ -78,6 +80,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         ["storage-unknown"] = new("Storages do not answer", "Run pvesm status on the host.")
         {
+            IsOutage = true,
             Begins = "when a storage of a running node does not answer: after five minutes, or an hour during a rolling update.",
         },
         ["storage-health"] = new("Storages are damaged", "Run zpool status on the host.")
@@ -89,6 +92,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
             "Check that the guest works. If not, run on its host: lxc-unfreeze -n ID for a container, or qm guest cmd ID fsfreeze-thaw for "
             + "a VM. If that does not help, stop and start the guest.")
         {
+            IsOutage = true,
             Begins = "after a snapshot or backup was interrupted.",
             Ends = "when the guest is seen unfrozen or stopped, but not in the first 15 minutes.",
         },
@@ -138,6 +142,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         },
         ["ha-service"] = new("HA has given up guests", "Fix the guest. Then set its HA state to disabled, and then to started.")
         {
+            IsOutage = true,
             Begins = "at once when a guest under HA is in the error state.",
         },
         ["ceph"] = new("Ceph is not healthy", "Run ceph health detail.")
@@ -317,6 +322,7 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
         ["server-missing"] = new(
             "Servers are missing", "Start the server and read its log. If it is gone for good, run: nannyctl server forget NAME.")
         {
+            IsOutage = true,
             Begins = "six minutes after one of several servers on the same database last reported.",
         },
         ["server-disk-full"] = new("The server's disk is full", "Free some space or enlarge the disk. The server then recovers by itself.")
@@ -341,6 +347,9 @@ public sealed record AlertKind(string Title, string Cure, bool IsEvent = false)
 
     /// <summary>The same after "It ends". Null for an alert that ends with its cause, and for an event.</summary>
     public string? Ends { get; init; }
+
+    /// <summary>True when a node, storage or guest is down for as long as such an alert lasts.</summary>
+    public bool IsOutage { get; init; }
 
     /// <summary>A kind by its name, also one of a later release.</summary>
     public static AlertKind Of(string name) => All.GetValueOrDefault(name) ?? new(name, "See its page.");

@@ -61,6 +61,18 @@ public static class AlertMachine
 
                 news.Add(alert);
             }
+            else if (before.Quiet is not null && after.Quiet is null)
+            {
+                // Other rules have sent it when it began. A mute only delays this, as it does the beginning.
+                if (mute is null)
+                {
+                    news.Add(alert with { IsRepeat = true });
+                }
+                else
+                {
+                    alert = alert with { Quiet = before.Quiet };
+                }
+            }
 
             if (alert != before)
             {
@@ -132,6 +144,7 @@ public static class AlertMachine
             HeldCount = found.HeldCount,
             Advice = found.Advice,
             StillFails = found.StillFails,
+            Quiet = QuietAlerts.Update(alert, found, now),
             Count = found.Count,
             Cves = KeepIfEqual(alert.Cves, found.Cves),
             Subjects = SubjectsAfter(alert, found),

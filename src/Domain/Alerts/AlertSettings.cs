@@ -12,13 +12,16 @@ public sealed record AlertSettings
     /// <summary>The most of each kind.</summary>
     public const int MaxCount = 200;
 
+    /// <summary>The name of the default rule that sends alerts at once.</summary>
+    public const string ProblemsRule = "problems";
+
     /// <summary>Where messages go.</summary>
     public IReadOnlyDictionary<string, StoredTarget> Targets { get; init; } = new Dictionary<string, StoredTarget>();
 
     /// <summary>Which messages go where. With these two, adding a target is all that is needed.</summary>
     public IReadOnlyDictionary<string, NotificationRule> Rules { get; init; } = new Dictionary<string, NotificationRule>
     {
-        ["problems"] = new() { Severity = AlertLevel.Warning, GroupRecoveries = true },
+        [ProblemsRule] = new() { Severity = AlertLevel.Warning, GroupRecoveries = true, Quiet = true },
         ["weekly"] = new() { Digest = "Monday 08:00" },
     };
 

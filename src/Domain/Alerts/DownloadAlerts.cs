@@ -55,6 +55,7 @@ public static class DownloadAlerts
         return new(Kind, level, $"{Kind}/{owner}", text, $"/operations?batch={download.Batch}")
         {
             Cause = text,
+            Quiet = QuietReason.Minor,
             AfterMinutes = download.Waiting > 0 ? GatherMinutes : 0,
         };
     }

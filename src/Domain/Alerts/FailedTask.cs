@@ -21,6 +21,7 @@ public sealed record FailedTask(
     string Operation, ClusterId Cluster, string Machine, string? Source, string Code, string Message, DateTimeOffset At)
 {
     private static readonly TimeSpan OlderNewsKept = TimeSpan.FromHours(1);
+    private static readonly TimeSpan LongestWatch = TimeSpan.FromMinutes(15);
 
     /// <summary>Of an undone update: its packages with their versions, or else its id. Null for other tasks.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -29,6 +30,10 @@ public sealed record FailedTask(
     /// <summary>True when a rollback did not help, because the same health checks failed afterwards.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool StillFails { get; init; }
+
+    /// <summary>True when it failed so soon after a user's request that the user has probably seen the result.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasWatched { get; init; }
 
     /// <summary>The failure of an ended operation; null when it is no reason for an alert.</summary>
     public static FailedTask? Of(OperationRecord ended, DateTimeOffset now)
@@ -86,8 +91,10 @@ public sealed record FailedTask(
         }
 
         var source = isInstallation || failure.Code is JobCode.Reverted ? UpdateLedger.SourceOf(ended) : null;
-        return new(ended.Id.Value, ended.Cluster, ended.Target, source, failure.Code, failure.Message, ended.ReportedAt ?? now)
+        var failedAt = ended.ReportedAt ?? now;
+        return new(ended.Id.Value, ended.Cluster, ended.Target, source, failure.Code, failure.Message, failedAt)
         {
+            WasWatched = ended.Origin is OperationOrigin.Person && failedAt - (ended.RequestedAt ?? ended.CreatedAt) <= LongestWatch,
             Undone = JobCode.IsUndone(failure.Code) ? VersionsOf(ended) : null,
         };
     }

@@ -16,6 +16,8 @@ public sealed partial class FleetAlerts
 
     private const string LeftToPerson = "person/";
 
+    private const string AfterFreeze = "Nothing has to be done. A schedule takes care of this after the freeze.";
+
     /// <summary>True when schedules can change what <see cref="OfUpdatesAndVerdicts"/> finds.</summary>
     public bool DependsOnSchedules(IEnumerable<OpenUpdates> updates, DateTimeOffset now) =>
         roster.Machines.Any(machine => machine.NotRestartedSince is not null) || updates.Any(open => IsOverdue(open, now));
@@ -26,8 +28,22 @@ public sealed partial class FleetAlerts
     /// <param name="open">The open alerts. A schedule ends none of them before it has done the work.</param>
     /// <param name="now">The server's clock.</param>
     public IEnumerable<Alert> OfUpdatesAndVerdicts(
-        IReadOnlyList<OpenUpdates> updates, ScheduledCures cures, IReadOnlyList<Alert> open, DateTimeOffset now) =>
-        BesideWorse(open).OfUnscheduled(updates, cures, open, now);
+        IReadOnlyList<OpenUpdates> updates, ScheduledCures cures, IReadOnlyList<Alert> open, DateTimeOffset now)
+    {
+        var finder = BesideWorse(open);
+        var found = finder.OfUnscheduled(updates, cures, open, now);
+        if (!cures.HasFreezes)
+        {
+            return found;
+        }
+
+        Alert[] announced = [.. open.Where(alert => alert.Quiet is not QuietReason.Frozen)];
+        var despiteFreezes = finder.OfUnscheduled(updates, cures.SkipFrozenWindows(), announced, now)
+            .Select(alert => alert.Key).ToHashSet();
+        return found.Select(alert => despiteFreezes.Contains(alert.Key) ? alert : MarkFrozen(alert));
+
+        static Alert MarkFrozen(Alert alert) => alert with { Quiet = QuietReason.Frozen, Advice = AfterFreeze };
+    }
 
     // The alert of a machine that is worse also stands for its failed check and its old code: nothing is done there before its repair.
     private FleetAlerts BesideWorse(IReadOnlyList<Alert> open)

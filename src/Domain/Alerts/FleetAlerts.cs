@@ -10,6 +10,7 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Domain.UpdateSourceKinds;
+using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
@@ -35,6 +36,9 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
 
     private const int MostNames = 25;
 
+    private const string HeldFixAdvice =
+        "It broke something and was undone, and no newer version has appeared. Fix the cause, then release the hold on the machine's page.";
+
     /// <summary>How long alerts and digests wait for an unread node: without its guests' groups, rules and mutes miss them.</summary>
     public static readonly TimeSpan WaitForUnread = TimeSpan.FromMinutes(2);
 
@@ -52,6 +56,11 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         .SelectMany(node => (node.Guests ?? []).Select(guest => (guest.Id, guest.Updates)).Append((Id: $"{node.Agent}", node.Updates)))
         .DistinctBy(machine => machine.Id).ToDictionary();
 
+    private Dictionary<string, MachineStatus?> Statuses => field ??= cluster.Nodes
+        .SelectMany(node => (node.Guests ?? []).Select(guest => (guest.Id, guest.MachineStatus))
+            .Append((Id: $"{node.Agent}", node.MachineStatus)))
+        .DistinctBy(machine => machine.Id).ToDictionary();
+
     private DependencyGraph Graph => field ??= DependencyGraph.Discover(cluster);
 
     private bool HasHostOfUnreadRelease =>
@@ -62,6 +71,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     public IEnumerable<Alert> OfState(bool isRestarting)
     {
         var alerts = new List<Alert>();
+        var hasOfflineNode = cluster.Nodes.Any(node => node.Status is NodeStatus.Offline);
         foreach (var problem in ClusterAlert.Of(cluster.Overview, cluster.Nodes))
         {
             if (!AlertKind.All.ContainsKey(problem.Code) || (cluster.Id.IsMachine && problem.Node is null))
@@ -73,7 +83,8 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
                 || problem.Code is NumberClaims.Code;
             var usualMinutes = isRestarting ? RestartingMinutes : SilentMinutes;
             var alert = On(problem.Node, Of(problem.Code, problem.Level, $"{problem.Node}/{problem.About}", problem.Text));
-            alerts.Add(alert with { AfterMinutes = isUrgent ? 0 : usualMinutes });
+            var isSameOutage = hasOfflineNode && QuietAlerts.FollowsFromOfflineNode(problem);
+            alerts.Add(alert with { AfterMinutes = isUrgent ? 0 : usualMinutes, Quiet = isSameOutage ? QuietReason.SameOutage : null });
         }
 
         alerts.AddRange(cluster.Nodes.SelectMany(Figures));
@@ -175,9 +186,26 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         }
     }
 
+    /// <summary>
+    /// The overdue security fixes that <see cref="BesideUndone"/> leaves out. A quiet rule has not sent the alert that stands for them.
+    /// </summary>
+    public IEnumerable<Alert> OfHeldFixes(IEnumerable<PendingUpdate> pending, DateTimeOffset now)
+    {
+        var overdue = pending.Where(update => update.Security && IsOverdue(new(update.AgentId, Security: true, update.Since, 1), now));
+        var machines = overdue.GroupBy(update => update.AgentId)
+            .Where(fixes => BesideUndone(fixes.Key, fixes).Count() < fixes.Count())
+            .Select(fixes => Machines[fixes.Key]);
+        var alert = Of("overdue", AlertLevel.Warning, "held", "a held security fix is overdue");
+        alert = alert with { AfterMinutes = OverdueMinutes, IsRepeat = true, Advice = HeldFixAdvice };
+        return Together(machines, alert, linksMachine: true);
+    }
+
     /// <summary>Repositories without fixes, old code and ending releases: one alert for all machines with the same groups.</summary>
     public IEnumerable<Alert> OfVerdicts(DateTimeOffset now) => VerdictAlerts.Find(roster.Machines, now).SelectMany(found =>
-        Together(found.Machines, Of(found.Kind, found.Level, found.Text, found.Text) with { AfterMinutes = found.AfterMinutes }));
+    {
+        var alert = Of(found.Kind, found.Level, found.Text, found.Text) with { AfterMinutes = found.AfterMinutes };
+        return Together(found.Machines, alert, linksMachine: found.Kind is VerdictAlerts.RestartNeeded);
+    });
 
     /// <summary>Exploited vulnerabilities with a fix: one alert for each update, and all machines with the same groups.</summary>
     /// <param name="findings">What <see cref="ExploitedAlerts"/> has found.</param>
@@ -208,8 +236,13 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
                     var text = problem + NameDependents(machine);
                     var task = new FailedTask(care.Update.Value, cluster.Id, machine, summary.Source, care.Code, text, care.Since);
                     var node = cluster.Id.IsMachine ? null : cluster.Nodes.FirstOrDefault(member => member.Agent?.Value == machine);
-                    var advice = UnhealthyAdvice.Find(care, node?.Name.ToString(), ComingRepairs.Contains(care.Update));
-                    yield return OfFailure(task with { StillFails = care.IsCleared }) with { Advice = advice };
+                    var isRepairComing = ComingRepairs.Contains(care.Update);
+                    QuietReason? quiet = HasDownProvider(machine) ? QuietReason.SameOutage : null;
+                    yield return OfFailure(task with { StillFails = care.IsCleared }) with
+                    {
+                        Advice = UnhealthyAdvice.Find(care, node?.Name.ToString(), isRepairComing),
+                        Quiet = quiet ?? (isRepairComing || care.IsRepaired ? QuietReason.RepairComing : null),
+                    };
                 }
             }
         }
@@ -261,7 +294,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
             SourceName.Packages => Of(AlertKind.PatchFailed, AlertLevel.Error, $"{task.Machine}/{code}", text),
             _ => Of(AlertKind.PatchFailed, AlertLevel.Error, $"{task.Machine}/{code}/{task.Source}", $"{text} ({task.Source})"),
         };
-        return alert with
+        alert = alert with
         {
             Page = $"/operations/{task.Operation}",
             Machine = task.Machine,
@@ -273,6 +306,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
             Subjects = task.Undone,
             StillFails = task.StillFails,
         };
+        return alert with { Quiet = QuietAlerts.FindReason(task, alert.IsOutage, IsDown(task.Machine)) };
     }
 
     /// <summary>The open alerts of undone updates that still last. They are found again so that their texts follow their holds.</summary>
@@ -336,9 +370,18 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         return On(held.Node, alert) with { AfterMinutes = 1, Page = $"/campaigns/{cluster.Id}/{campaign.Id}" };
     }
 
+    private bool IsDown(string machine) => Machines.GetValueOrDefault(machine) is { IsIgnored: false }
+        && Ledgers.GetValueOrDefault(machine)?.All.Any(summary => summary.Watch is { IsWorse: true, IsStillServing: false }) is true;
+
+    // Of guests that depend on each other, none is the cause, so each keeps its own notification.
+    private bool HasDownProvider(string machine) => FindGuest(machine) is { } guest && Graph.WalkProviders(guest.Vmid)
+        .Any(provider => IsDown(provider.Id) && Graph.WalkProviders(provider.Vmid).All(other => other.Vmid != guest.Vmid));
+
+    private GuestView? FindGuest(string machine) => Graph.Guests.Values.FirstOrDefault(guest => guest.Id == machine);
+
     private string NameDependents(string machine)
     {
-        if (Graph.Guests.Values.FirstOrDefault(guest => guest.Id == machine) is not { } provider)
+        if (FindGuest(machine) is not { } provider)
         {
             return string.Empty;
         }
@@ -416,6 +459,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         return Of(kind, level, $"{guest.Vmid}/{guest.Name}", text) with
         {
             Page = $"/agents/{guest.Id}",
+            Quiet = QuietReason.Minor,
             Machine = guest.Id,
             Groups = having.Machines.FirstOrDefault(machine => machine.Id == guest.Id)?.Groups ?? [],
         };
@@ -456,27 +500,33 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
 
         var subject = node is null ? what : $"{what} on {node}";
         var alert = Of(kind, AlertLevel.Warning, $"{node}/{what}", $"{subject} is above {limit} %");
+        alert = alert with { Quiet = kind is "disk" ? null : QuietReason.Minor };
         return [On(node, alert) with { AfterMinutes = settings.Limit(groups, limits => limits.Minutes) }];
     }
 
-    private IEnumerable<Alert> Together(IEnumerable<RosterMachine> machines, Alert alert)
+    private IEnumerable<Alert> Together(IEnumerable<RosterMachine> machines, Alert alert, bool linksMachine = false)
     {
         var mayWait = alert.Kind is "overdue" or VerdictAlerts.RestartNeeded;
         foreach (var alike in machines.GroupBy(machine => string.Join(',', machine.Groups)))
         {
             var names = alike.Select(machine => machine.Name).Order(StringComparer.Ordinal).ToArray();
+            var isMinor = alert.Kind is VerdictAlerts.RestartNeeded && alike.All(HasOnlyLocalOldCode);
             yield return alert with
             {
+                Quiet = isMinor ? QuietReason.Minor : null,
                 Key = $"{alert.Key}/{alike.Key}",
                 Text = $"{alert.Text} on {Wording.FirstOf(names, 5)}",
                 MachineNames = names.Take(MostNames).ToArray(),
-                Page = $"/compliance?cluster={cluster.Id}",
+                Page = linksMachine && names.Length is 1 ? $"/agents/{alike.First().Id}" : $"/compliance?cluster={cluster.Id}",
                 Groups = alike.First().Groups,
                 Count = alert.Kind is "unchecked" ? null : names.Length,
                 Subjects = mayWait ? AlertMachine.Subjects(alike.Select(machine => machine.Id)) : null,
             };
         }
     }
+
+    private bool HasOnlyLocalOldCode(RosterMachine machine) =>
+        machine.Facets?.Restart.Code is FacetCode.OldCode && Statuses.GetValueOrDefault(machine.Id)?.HasOnlyLocalOldCode is true;
 
     private RosterMachine? HostOf(NodeName? node)
     {

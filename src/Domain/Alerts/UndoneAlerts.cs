@@ -34,11 +34,16 @@ public static class UndoneAlerts
         };
         alert = StoredAlerts.AddFields(alert);
         var text = (alert with { Text = alert.Cause! }).AddClusterName(alert.ClusterName).Text;
+        var holdsEverything = held.Any(name => name.EndsWith('*'));
+        var advice = held is [ReleaseStep.Item] ? UpgradeRepairs.TryAgain : null;
         return alert with
         {
             Text = sentence is null ? text : $"{Message.Line(text, LongestCause)} {sentence}",
             HeldCount = held.Length,
-            Advice = held is [ReleaseStep.Item] ? UpgradeRepairs.TryAgain : null,
+            Advice = holdsEverything ? $"Find the cause and release the hold, because no {noun} is updated until then." : advice,
+
+            // No newer version ends these two holds, so the owner has to.
+            Quiet = holdsEverything || advice is not null || alert.StillFails ? null : QuietReason.Repaired,
         };
     }
 

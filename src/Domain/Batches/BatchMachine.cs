@@ -70,6 +70,7 @@ public static class BatchMachine
         var ofTarget = order with
         {
             Batch = batch.Alone is null ? batch.Id : null,
+            RequestedAt = batch.CreatedAt,
             StartBy = target.StartBy ?? order.StartBy,
             StartStopped = order.StartStopped && (!isMixed || found.Guest?.Type is GuestType.Lxc),
             Exclusions = [.. order.Exclusions.Union(target.Pins?.Excluded ?? [])],
@@ -137,7 +138,7 @@ public static class BatchMachine
         return entry with
         {
             Job = entry.Job with { StartBy = order.StartBy },
-            Operation = entry.Operation with { Batch = order.Batch, Origin = order.Origin },
+            Operation = entry.Operation with { Batch = order.Batch, Origin = order.Origin, RequestedAt = order.RequestedAt },
         };
     }
 

@@ -136,6 +136,10 @@ public sealed record PatchState(JobId Operation, DateTimeOffset At, int? Pending
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Held { get; init; }
 
+    /// <summary>How many of <see cref="Held"/> are security updates.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int HeldSecurity { get; init; }
+
     /// <summary>How many of <see cref="Pending"/> are held because they were rolled back.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int HeldAfterRollback { get; init; }

@@ -38,6 +38,7 @@ public static class PatchEntries
                 Campaign = order.Campaign,
                 RequestedBy = order.RequestedBy,
                 Origin = order.Origin,
+                RequestedAt = order.RequestedAt,
                 IsScheduledCheck = order.IsScheduledCheck,
                 CreatedAt = now,
             },

@@ -56,6 +56,13 @@ public sealed record Delivery
             var selecting = rules.Where(rule => rule.Digest is null && rule.Matches(alert)).ToArray();
             if (selecting is [])
             {
+                // A quiet rule skips most ends. A beginning that is still waiting must not be sent without its end.
+                if (alert.EndedAt is not null)
+                {
+                    gathered = gathered.ConvertAll(gathering => gathering.Without(alert.Id));
+                    gathered.RemoveAll(gathering => gathering.Alerts is []);
+                }
+
                 continue;
             }
 
@@ -330,6 +337,8 @@ public sealed record Gathering(DateTimeOffset Since, DateTimeOffset Due, IReadOn
         bool HasEnded(Alert alert) => alert is { EndedAt: null, Code: not (JobCode.RolledBack or JobCode.Reverted) }
             && ends[alert.Id].Any(end => end.Key == alert.Key && end.EndedAt < Due);
     }
+
+    internal Gathering Without(string id) => this with { Alerts = [.. Alerts.Where(alert => alert.Id != id)] };
 
     // An approval goes alone, for its link.
     internal bool Takes(Alert alert)

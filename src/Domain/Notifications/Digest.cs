@@ -46,7 +46,7 @@ public static class Digest
 
         var report = new RunReport("No machine was updated", now, "/", events);
         var hasProblems = report.NeedsAttention || late.Length + verdicts.Urgent > 0;
-        var hasOpenAlerts = listed.Any(alert => alert is { EndedAt: null, Severity: not AlertLevel.Info });
+        var hasOpenAlerts = listed.Any(alert => alert is { EndedAt: null, IsInformation: false });
         if (events.Where(line => line.Topic is ReportTopic.Down).Select(line => line.Machines).ToArray() is [_, ..] down)
         {
             report = report with { Title = $"{ReportLines.ListNames(down, 3)} {(down.Length is 1 ? "is" : "are")} down" };

@@ -34,8 +34,23 @@ public sealed record NotificationRule : AlertSelector
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? GroupRecoveries { get; init; }
 
+    /// <summary>
+    /// Whether it only sends what is down or needs a decision, and a recovery only after an outage. It is off for a new rule, and
+    /// has no effect on a digest.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Quiet { get; init; }
+
     /// <inheritdoc/>
-    public override bool Matches(Alert alert) => base.Matches(alert) && (alert.Announced ?? alert.Severity) >= Severity.GetValueOrDefault();
+    public override bool Matches(Alert alert)
+    {
+        if (!base.Matches(alert) || (alert.Announced ?? alert.Severity) < Severity.GetValueOrDefault())
+        {
+            return false;
+        }
+
+        return Digest is not null || (Quiet is true ? IsWorthInterrupting(alert) : !alert.IsRepeat);
+    }
 
     /// <summary>Says that the digest's time zone is not on this server; null when it is, or when the rule needs none.</summary>
     public string? ZoneProblem(TimeZoneInfo server)
@@ -59,6 +74,14 @@ public sealed record NotificationRule : AlertSelector
         }
 
         return recurrence.After(last).Take(1).Any(next => next <= now);
+    }
+
+    private bool IsWorthInterrupting(Alert alert)
+    {
+        // The alert that stands for this one may be outside the rule.
+        var isNarrowed = Groups is [_, ..] || Kinds is [_, ..];
+        var isLeftOut = alert.Quiet is not null && !(alert.Quiet is QuietReason.SameOutage && isNarrowed);
+        return !isLeftOut && alert.Severity is not AlertLevel.Info && (alert.EndedAt is null || alert.EndsWithRecovery);
     }
 
     // Earlier releases stored the name as it was typed.

@@ -212,6 +212,10 @@ public sealed record OperationRecord : PatchOptions
     /// <summary>When it was asked for, by the server's clock.</summary>
     public required DateTimeOffset CreatedAt { get; init; }
 
+    /// <summary>When its batch was asked for, which may be long before its own turn; null without a batch.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? RequestedAt { get; init; }
+
     /// <summary>How far it is.</summary>
     public OperationStatus Status { get; init; }
 

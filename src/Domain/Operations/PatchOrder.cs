@@ -115,6 +115,10 @@ public sealed record PatchOrder : PatchOptions
     /// <summary>The campaign it is part of; null when it is part of none.</summary>
     public JobId? Campaign { get; init; }
 
+    /// <summary>When its batch was asked for; null without one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? RequestedAt { get; init; }
+
     /// <summary>When it is too late to begin; null for never.</summary>
     public DateTimeOffset? StartBy { get; init; }
 

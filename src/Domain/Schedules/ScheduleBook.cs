@@ -173,6 +173,10 @@ public sealed record ScheduleBook
             .Select(freeze => freeze.In(window, now)).OfType<ActiveFreeze>().OrderBy(active => active.From),
     ];
 
+    /// <summary>Lists the freezes that keep a schedule's window from opening.</summary>
+    public ActiveFreeze[] ListClosingFreezes(Schedule schedule, Period window, DateTimeOffset now) =>
+        [.. ActiveFreezes(schedule, window, now).Where(active => active.From <= window.Start)];
+
     private Refusal? BrokenRing(Schedule schedule)
     {
         List<string> chain = [schedule.Name];

@@ -44,8 +44,9 @@ public sealed class ScheduleOutlook(ScheduleBook book, GroupRules rules, IReadOn
         ScheduledWork? security = null;
         if (LacksPackages(row))
         {
-            security = row.SecurityUpdates > 0 ? FindFirst(schedule => Installs(schedule, SourceName.Packages, true), now) : null;
-            var isAllForSecurity = row.SecurityUpdates >= row.PendingUpdates;
+            var fixes = row.SecurityUpdates - row.HeldSecurityUpdates;
+            security = fixes > 0 ? FindFirst(schedule => Installs(schedule, SourceName.Packages, true), now) : null;
+            var isAllForSecurity = fixes >= row.PendingUpdates - row.HeldUpdates;
             needs.Add(isAllForSecurity ? security : FindFirst(schedule => Installs(schedule, SourceName.Packages, false), now));
         }
 
@@ -134,7 +135,7 @@ public sealed class ScheduleOutlook(ScheduleBook book, GroupRules rules, IReadOn
     private ScheduledWork? FindWindow(Schedule schedule, AgentRow row, DateTimeOffset after)
     {
         var offer = Offers.FirstOrDefault(offer => offer.Schedule.Id == schedule.Id && offer.Window.Start > after);
-        if (offer is not null && Selects(offer.Schedule, row) && IsOpen(offer.Window, book.ActiveFreezes(schedule, offer.Window, now)))
+        if (offer is not null && Selects(offer.Schedule, row) && IsOpen(book.ListClosingFreezes(schedule, offer.Window, now)))
         {
             return new(offer.Window.Start, schedule.Name, NeedsApproval: true);
         }
@@ -143,14 +144,14 @@ public sealed class ScheduleOutlook(ScheduleBook book, GroupRules rules, IReadOn
         if (!windows.TryGetValue((schedule.Id, after), out var coming))
         {
             var periods = schedule.WindowsAfter(after).Take(MaxWindows).TakeWhile(window => window.Start - after <= LongestWait);
-            windows[(schedule.Id, after)] = coming = [.. periods.Select(window => (window, book.ActiveFreezes(schedule, window, now)))];
+            coming = [.. periods.Select(window => (window, book.ListClosingFreezes(schedule, window, now)))];
+            windows[(schedule.Id, after)] = coming;
         }
 
-        var open = coming.FirstOrDefault(one => IsOpen(one.Window, one.Freezes));
+        var open = coming.FirstOrDefault(one => IsOpen(one.Freezes));
         return open.Window is { } first ? new(first.Start, schedule.Name, schedule.ApprovalLead is not null) : null;
 
-        bool IsOpen(Period window, IReadOnlyList<ActiveFreeze> freezes) =>
-            !freezes.Any(active => active.From <= window.Start && Covers(active.Freeze, row));
+        bool IsOpen(IReadOnlyList<ActiveFreeze> freezes) => !freezes.Any(active => Covers(active.Freeze, row));
     }
 
     // The groups of a node's guests count for the node, and those of a VM for its agent, but their rows don't have them.

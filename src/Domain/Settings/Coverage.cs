@@ -1,6 +1,8 @@
+using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
@@ -21,6 +23,9 @@ public sealed class Coverage
 {
     /// <summary>The name of the schedule for nightly security updates.</summary>
     public const string NightlyName = "security";
+
+    /// <summary>The name of the schedule for the guests' reboots.</summary>
+    public const string RebootsName = "restarts";
 
     private const int MostNamed = 5;
 
@@ -96,6 +101,25 @@ public sealed class Coverage
             return only is { Enabled: true, ApprovalLead: null } && InstallsAllUpdates(only) && HasGaps(only) ? only : null;
         }
     }
+
+    /// <summary>The only weekly schedule for guests and one of its starts, if a yes would add reboots after it; else null.</summary>
+    public (Schedule Weekly, DateTimeOffset Start)? LackingReboots
+    {
+        get
+        {
+            var isDecided = AnswerTo(OfferNames.GuestReboots) is true || book.Find(RebootsName) is not null
+                || book.Schedules.Any(schedule => schedule.Action is ScheduleAction.Reboot && OneTime.Parse(schedule.When) is null);
+            if (isDecided || book.Schedules.Where(InstallsAllUpdates).ToArray() is not [{ Enabled: true, ApprovalLead: null } only])
+            {
+                return null;
+            }
+
+            return WeeklyTimes.FindStart(only.When, Zones.FindStored(only.TimeZone), only.ChangedAt) is { } start ? (only, start) : null;
+        }
+    }
+
+    /// <summary>The default rule for problems; null when it was deleted or doesn't matter.</summary>
+    public NotificationRule? ProblemsRule { get; init; }
 
     /// <summary>The protections by scope; null when they don't matter.</summary>
     public IReadOnlyDictionary<string, Protection>? Protections { get; init; }
@@ -319,6 +343,24 @@ public sealed class Coverage
                 + "hours before its time of day. It changes no Proxmox package and reboots nothing. "
                 + "Proxmox documents only full upgrades.";
             yield return new(OfferNames.NodeSecurity, Title, "all nodes (Debian's security fixes every night)", [allows]);
+        }
+
+        if (LackingReboots is var (updates, start))
+        {
+            var server = OfferNames.IsDeclined(OfferNames.ServerReboot, book) ? null : " The guest that runs NannyOrleans goes last.";
+            var allows = $"A new schedule, {RebootsName}, reboots the guests of {updates.Name} an hour after it starts, if an update needs "
+                + $"that and all their services will come back. Each is down while it boots.{server}";
+            var title = $"Reboot guests on {start.AddHours(1).DayOfWeek}s when needed";
+            yield return new(OfferNames.GuestReboots, title, "all guests (weekly reboots when needed)", [allows]);
+        }
+
+        if (ProblemsRule is { Digest: null, Quiet: null } && AnswerTo(OfferNames.Quiet) is not true)
+        {
+            const string Allows = $"The rule {AlertSettings.ProblemsRule} no longer sends repairs, failures that are retried or that you "
+                + "have watched, or high load, and sends \"Resolved\" only after an outage. This includes its webhooks. The dashboard and "
+                + "the digest still list them.";
+            yield return new(
+                OfferNames.Quiet, "Notify only when something is down or needs a decision", "all targets (fewer notifications)", [Allows]);
         }
     }
 

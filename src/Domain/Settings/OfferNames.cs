@@ -33,6 +33,12 @@ public static class OfferNames
     /// <summary>Nightly security updates of guests.</summary>
     public const string Nightly = "nightly";
 
+    /// <summary>Weekly reboots of the guests that need one.</summary>
+    public const string GuestReboots = "reboot_guests";
+
+    /// <summary>Notifications only when something is down or needs a decision.</summary>
+    public const string Quiet = "quiet";
+
     /// <summary>The reboot of the server's own guest.</summary>
     public const string ServerReboot = "reboot_server";
 
@@ -51,7 +57,10 @@ public static class OfferNames
 
     /// <summary>All offers.</summary>
     public static IEnumerable<string> All =>
-        [.. OfFindings, ServerReboot, Revert, BlockBadVersions, HoldBlacklisted, Isolate, OldKernels, BadKernels, Nightly, NodeSecurity];
+    [
+        .. OfFindings, ServerReboot, Revert, BlockBadVersions, HoldBlacklisted, Isolate, OldKernels, BadKernels, Nightly, NodeSecurity,
+        GuestReboots, Quiet,
+    ];
 
     /// <summary>
     /// Works out what a yes without names means. It accepts the open offers and leaves the declined ones off. The exception is an owner

@@ -387,6 +387,13 @@ public static partial class UpdateLedger
         return held + rolledBack + found.KeptBack.Count;
     }
 
+    private static int CountHeldFixes(OperationRecord ended, PatchFindings found) => CountHeld(ended, found with
+    {
+        Held = [.. found.Held.Where(package => package.Security)],
+        Packages = [.. found.Packages.Where(package => package.Security)],
+        KeptBack = [.. found.KeptBack.Intersect(found.KeptBackSecurity ?? [])],
+    });
+
     private static int HeldAfterRollback(OperationRecord ended, PatchFindings found)
     {
         var patterns = (ended.Exceptions ?? []).Where(hold => hold.IsOfRollback).SelectMany(hold => hold.PackageNames).ToArray();

@@ -307,6 +307,7 @@ public static partial class UpdateLedger
                 Pending = found.Packages.Count + NotAlsoPlanned(found.Held, found).Count() + found.KeptBack.Count,
                 Security = SecurityOf(found),
                 Held = CountHeld(check, found),
+                HeldSecurity = CountHeldFixes(check, found),
                 HeldAfterRollback = HeldAfterRollback(check, found),
                 RebootRequired = found.RebootRequired,
             };
@@ -343,6 +344,7 @@ public static partial class UpdateLedger
                 Pending = left,
                 Security = left is 0 ? 0 : null,
                 Held = CountHeld(installation, found),
+                HeldSecurity = CountHeldFixes(installation, found),
                 HeldAfterRollback = HeldAfterRollback(installation, found),
                 RebootRequired = found.RebootRequired,
             };

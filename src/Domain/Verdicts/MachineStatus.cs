@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Health.Observations;
 
 namespace NannyOrleans.Domain.Verdicts;
 
@@ -18,6 +19,10 @@ public sealed record MachineStatus(Facets Facets)
     /// <summary>The services that run old code; null when not known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? OldServices { get; init; }
+
+    /// <summary>True when only services such as systemd-logind use outdated libraries, which serve nothing on the network.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasOnlyLocalOldCode { get; init; }
 
     /// <summary>See <see cref="RestartFacts.OldSince"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -65,6 +70,8 @@ public sealed record MachineStatus(Facets Facets)
         SupportedUntil = facts.LastDayOn(today),
         OldServices = facts.Restart.Runs is true ? facts.Restart.OldCode?.Services : null,
         OldSince = facts.Restart.OldSince,
+        HasOnlyLocalOldCode = facts.Restart.OldCode is { Services.Count: > 0, Others.Count: 0 } old
+            && old.Services.All(FixedServices.IsLocal),
         Gaps = facts.Packages.Gaps is [] ? null : [.. facts.Packages.Gaps.Select(gap => gap.Code)],
         ApplicationsUnknown = ApplicationVerdict.WhyUnknown(facts.Applications),
         Holes = facts.Holes is { AreAdvisoriesOff: false } ? facts.Holes.Counts : null,

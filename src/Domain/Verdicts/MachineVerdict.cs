@@ -57,7 +57,7 @@ public static class MachineVerdict
 
         if (facts is { Pending: > 0, HeldAfterRollback: > 0 })
         {
-            var reason = $"An update was rolled back, so {facts.HeldAfterRollback} of them are not installed again. "
+            var reason = $"An update failed and was undone, so {facts.HeldAfterRollback} of them are not installed again. "
                 + $"Each is held until a newer version appears, or until you release it. {gaps}";
             return new(FacetState.NeedsWork, FacetCode.Pending, $"{PendingWords(facts)}, {facts.HeldAfterRollback} held", reason.TrimEnd());
         }
@@ -179,7 +179,7 @@ public static class MachineVerdict
             return "Restart them, or the whole machine.";
         }
 
-        return $"Reboot the machine: a restart of services leaves {Some(leftAlone)} alone.";
+        return $"Reboot the machine, because it isn't safe to restart {Some(leftAlone)}.";
     }
 
     private static Facet OfRelease(MachineFacts facts, DateOnly today)

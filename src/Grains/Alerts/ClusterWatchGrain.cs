@@ -7,6 +7,7 @@ using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
@@ -106,7 +107,9 @@ internal sealed partial class ClusterWatchGrain(
         var failures = search.Failures.Select(alerts.OfFailure).Concat(alerts.StillUndone(search.Open));
         var isRestarting = search.Campaigns
             .Any(campaign => campaign.Status is CampaignStatus.Running || HandOver.NodeOf(campaign) is not null);
-        OpenUpdates[] pending = [.. await BesideUndone(alerts, search)];
+        var ofUndone = await ListUpdatesOfUndone(alerts, search);
+        var named = ofUndone.SelectMany(updates => alerts.BesideUndone(updates.Key, updates));
+        OpenUpdates[] pending = [.. search.Updates.Where(open => !ofUndone.Contains(open.Machine)), .. named];
         List<Alert> present =
         [
             .. alerts.OfState(isRestarting),
@@ -118,6 +121,7 @@ internal sealed partial class ClusterWatchGrain(
             .. alerts.OfNextBoots(search.Holds, search.Groups.Rules, search.Campaigns, search.Now),
             .. failures.Select(alert => UndoneAlerts.WithHolds(alert, search.Holds, search.Now)),
             .. alerts.OfUpdatesAndVerdicts(pending, await ReadCures(id, alerts, search), search.Open, search.Now),
+            .. alerts.OfHeldFixes(ofUndone.SelectMany(updates => updates), search.Now),
             .. alerts.OfExploited(exploited, search.Open),
         ];
 
@@ -182,17 +186,16 @@ internal sealed partial class ClusterWatchGrain(
     }
 
     // The search has only numbers of updates. Their names are read for the few machines that need them.
-    private async Task<IEnumerable<OpenUpdates>> BesideUndone(FleetAlerts alerts, ClusterSearch search)
+    private async Task<ILookup<string, PendingUpdate>> ListUpdatesOfUndone(FleetAlerts alerts, ClusterSearch search)
     {
         var machines = alerts.OverdueAndUndone(search.Updates, search.Now).ToHashSet();
-        if (machines.Count is 0)
+        IReadOnlyList<PendingUpdate> pending = [];
+        if (machines.Count > 0)
         {
-            return search.Updates;
+            pending = (await GrainFactory.GetGrain<IUpdatesGrain>(0).List(new(0, int.MaxValue) { AgentIds = [.. machines] })).Items;
         }
 
-        var pending = await GrainFactory.GetGrain<IUpdatesGrain>(0).List(new(0, int.MaxValue) { AgentIds = [.. machines] });
-        var named = pending.Items.GroupBy(update => update.AgentId).SelectMany(updates => alerts.BesideUndone(updates.Key, updates));
-        return search.Updates.Where(open => !machines.Contains(open.Machine)).Concat(named);
+        return pending.ToLookup(update => update.AgentId);
     }
 
     private async Task<ScheduledCures> ReadCures(ClusterId id, FleetAlerts alerts, ClusterSearch search)

@@ -17,6 +17,11 @@ public static class FixedServices
 
     private static readonly string[] All = Patterns.Split(' ', '\n');
 
+    private static readonly string[] Local = ["dbus*", "systemd-logind", "elogind", "*getty*"];
+
+    /// <summary>True for those of them that serve nothing on the network.</summary>
+    public static bool IsLocal(string service) => ServiceNames.Match(service, Local);
+
     /// <summary>True for such a service, or an instance of one.</summary>
     public static bool Has(string service) => ServiceNames.Match(service, All);
 }

@@ -180,6 +180,9 @@ public static class JobCode
     /// <summary>True for the code of a bad update that was rolled back or reverted, so that nothing is down because of it.</summary>
     public static bool IsUndone(string? code) => code is RolledBack or Reverted;
 
+    /// <summary>Like <see cref="IsUndone"/>, but also true when only one of several projects or applications was rolled back.</summary>
+    public static bool IsRepair(string? code) => IsUndone(code) || code is ProjectRolledBack;
+
     /// <summary>True for the message of a Proxmox VE command that has failed at another task's lock, and so has changed nothing.</summary>
     public static bool IsLockRefusal(string problem) => problem.Contains(" is locked (", StringComparison.Ordinal)
         || problem.Contains("can't lock file", StringComparison.Ordinal)

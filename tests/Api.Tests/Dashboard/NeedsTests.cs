@@ -69,39 +69,44 @@ public sealed class NeedsTests
         Assert.Equal([new("See schedules", "/schedules"), new("See the schedule", "/schedules/by%20night")], rows.Select(row => row.Help));
     }
 
-    [Theory]
-    [InlineData(true, true)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public void An_undone_update_is_one_row_that_follows_its_holds(bool isSeenAtMachine, bool hasAlert)
+    [Fact]
+    public void A_repair_is_information_that_follows_its_holds()
     {
         var failure = new Refusal(JobCode.RolledBack, $"{Undone} Changes since the snapshot are lost.");
         ExceptionView own = new("another", Shop.Id, ["postgresql"], null, null, false, "admin", Sunday);
-        var facts = new NeedFacts
-        {
-            Failed = isSeenAtMachine ? [Failing(failure)] : [],
-            Alerts = hasAlert ? [AlertOf(failure, $"home: shop: {failure.Message}")] : [],
-            Machines = [Shop],
-        };
+        var alert = AlertOf(failure, $"home: shop: {failure.Message}");
+        var facts = new NeedFacts { Alerts = [alert with { Quiet = QuietReason.Repaired }], Machines = [Shop] };
 
         var held = Only(facts, own, own with { Id = TaskId, PackageNames = ["nginx", "openssl"] });
-        Assert.Equal(("shop", Undone, "2 packages held."), (held.Who, held.Cause, held.Detail));
+        Assert.Equal(("shop", Undone, "2 packages held.", false), (held.Who, held.Cause, held.Detail, held.NeedsDecision));
         Assert.Equal(new("Review holds", $"/agents/{Shop.Id}"), held.Help);
         var released = Only(facts, own);
-        Assert.Equal(("No package is held because of it.", "See why", null), (released.Detail, released.Help?.Text, released.Cure));
-        Assert.Null(Assert.Single(Needs.Of(facts)).Detail);
+        Assert.Equal((null, "See why", null, false), (released.Detail, released.Help?.Text, released.Cure, released.NeedsDecision));
+        Assert.True(Only(facts with { Alerts = [alert] }, own with { Id = TaskId, PackageNames = ["*"] }).NeedsDecision);
 
         static Need Only(NeedFacts facts, params ExceptionView[] holds) =>
             Assert.Single(Needs.Of(facts with { Holds = holds }));
+    }
+
+    [Theory]
+    [InlineData(QuietReason.WillRetry, false)]
+    [InlineData(QuietReason.Watched, true)] // it sends nothing, but the cause is still there
+    [InlineData(null, true)]
+    public void A_failed_update_needs_attention_unless_the_next_run_tries_again(QuietReason? quiet, bool needsDecision)
+    {
+        var failure = new Refusal("repository-unreachable", "No route.");
+        var alert = AlertOf(failure, "home: shop could not reach its package repository") with { Quiet = quiet };
+
+        Assert.Equal(needsDecision, Assert.Single(Needs.Of(new() { Failed = [Failing(failure)], Alerts = [alert] })).NeedsDecision);
     }
 
     [Fact]
     public void The_hold_of_a_late_revert_is_counted_although_it_belongs_to_another_task()
     {
         ExceptionView hold = new("revert", Shop.Id, ["nginx"], null, null, false, "admin", Sunday) { UpdateReverted = true };
-        var facts = new NeedFacts { Failed = [Failing(new(JobCode.Reverted, Undone))], Machines = [Shop], Holds = [hold] };
+        var alert = AlertOf(new(JobCode.Reverted, Undone), $"home: shop: {Undone}");
 
-        Assert.Equal("1 package held.", Assert.Single(Needs.Of(facts)).Detail);
+        Assert.Equal("1 package held.", Assert.Single(Needs.Of(new() { Alerts = [alert], Machines = [Shop], Holds = [hold] })).Detail);
     }
 
     [Fact]

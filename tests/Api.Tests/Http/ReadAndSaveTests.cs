@@ -47,7 +47,7 @@ public sealed class ReadAndSaveTests(SharedServer shared)
             """),
         ["rule"] = new("/api/notifications/rules/{name}", "OWN", """{"wait_seconds":5}""", """
             {"severity":"error","digest":"0 0 29 2 *","time_zone":"Europe/Berlin","clusters":["OWN"],"groups":["OWN"],
-             "group_recoveries":true}
+             "group_recoveries":true,"quiet":true}
             """),
         ["mail target"] = new(Targets, "OWN", """{"to":"b@example.org"}""", $$"""
             {"kind":"mail","to":"a@example.org","server":"127.0.0.1:1","security":"tls","helo":"nanny.example.org",

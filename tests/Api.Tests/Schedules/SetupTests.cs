@@ -40,6 +40,7 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
     public async Task The_setup_leaves_no_feature_to_offer_and_its_export_recreates_it()
     {
         await fleet.Ctl("setup", "--yes", "--when", "sat 23:30", "--time-zone", "Asia/Tokyo");
+        (await Admin.Send("DELETE", "/api/schedules/restarts")).Is(204);
         await fleet.Ctl("setup", "--yes", "--reboot-guests", "--time-zone", "Europe/Berlin");
         Assert.DoesNotContain("Berlin", await Export("schedules"));
 
@@ -132,7 +133,7 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         Assert.Equal(
             [
                 "vm", "application", "block_bad_versions", "hold_blacklisted", "isolate", "remove_old_kernels", "remove_bad_kernels",
-                "nightly", "node_security",
+                "nightly", "node_security", "reboot_guests",
             ],
             await ListOffers());
 

@@ -1,3 +1,4 @@
+using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Alerts;
 using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Clusters;
@@ -43,6 +44,36 @@ public sealed class ScheduledCureTests
         var alerts = Find(new() { Schedules = [schedule] }, days, settings: settings);
 
         Assert.Equal(isAlert, alerts.Any(alert => alert.Kind is "overdue"));
+    }
+
+    [Theory]
+    [InlineData(0, 22, 21, QuietReason.Frozen)]
+    [InlineData(0, 22, 26, QuietReason.Frozen)] // the freeze has ended, and the next window is tomorrow
+    [InlineData(0, 22, 28, null)] // that window has not installed it
+    [InlineData(7, 22, 21, null)] // it had its turn before the freeze
+    [InlineData(0, 60, 59, QuietReason.Frozen)]
+    public void What_becomes_overdue_because_of_a_freeze_is_quiet_until_its_next_window(int from, int until, int days, QuietReason? quiet)
+    {
+        var book = new ScheduleBook { Schedules = [Weekly], Freezes = [new("holiday", [new(Noon.AddDays(from), Noon.AddDays(until))])] };
+        var open = Find(book, days - 1);
+
+        Assert.Equal(quiet, Assert.Single(Find(book, days, open: open), alert => alert.Kind is "overdue").Quiet);
+        var ofOthers = book with { Freezes = [book.Freezes[0] with { Groups = ["others"] }] };
+        Assert.Null(Assert.Single(Find(ofOthers, days), alert => alert.Kind is "overdue").Quiet);
+    }
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    public void A_held_security_fix_is_not_promised_for_tonight(int held, bool isPromised)
+    {
+        var row = AgentRow.Of(With(Checked with { Pending = 2, Security = 1, Held = held, HeldSecurity = held })).Last();
+        var nightly = Scheduled.Daily with { Id = Id(7), Name = "security", Patch = Scheduled.Daily.Patch with { SecurityOnly = true } };
+        var book = new ScheduleBook { Schedules = [Weekly, nightly, Restarts with { Id = Id(8) }] };
+
+        var work = new ScheduleOutlook(book, new([]), [], Noon).Find(row)!;
+
+        Assert.Equal((Noon.AddDays(6), isPromised), (work.At, work.SecurityAt is not null));
     }
 
     [Fact]

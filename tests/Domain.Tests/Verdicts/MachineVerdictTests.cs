@@ -79,7 +79,7 @@ public sealed class MachineVerdictTests
 
         var reason = MachineVerdict.Of(Fine with { Restart = old }, Today).Restart.Reason;
 
-        Assert.EndsWith("Reboot the machine: a restart of services leaves dbus, getty@tty1 alone.", reason, StringComparison.Ordinal);
+        Assert.EndsWith("Reboot the machine, because it isn't safe to restart dbus, getty@tty1.", reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class MachineVerdictTests
         var facet = MachineVerdict.Of(Fine with { Packages = new(Pending: 3) { HeldAfterRollback = 2 } }, Today).Packages;
 
         Assert.Equal("3 updates, 2 held", facet.Summary);
-        Assert.StartsWith("An update was rolled back, so 2 of them are not installed again.", facet.Reason, StringComparison.Ordinal);
+        Assert.StartsWith("An update failed and was undone, so 2 of them are not installed again.", facet.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -53,7 +53,7 @@ internal static class Moods
     /// <summary>How an alert is meant. One that has ended or is muted asks for nothing.</summary>
     public static Mood Of(Alert alert) => alert switch
     {
-        { EndedAt: not null } or { Muted: not null } or { Severity: AlertLevel.Info } => Mood.Neutral,
+        { EndedAt: not null } or { Muted: not null } or { IsInformation: true } => Mood.Neutral,
         { Severity: AlertLevel.Warning } => Mood.Warning,
         _ => Mood.Bad,
     };

@@ -49,8 +49,14 @@ internal static class AlertWords
         var which = List(" of the kinds ", rule.Kinds) + List(" of ", rule.Clusters) + List(" in ", rule.Groups);
         var where = List(string.Empty, rule.Targets) ?? "all targets";
         var when = rule.Digest is null ? " at once" : $" in a digest with updates and compliance: {rule.Digest}";
-        var recoveries = rule is { Digest: null, GroupRecoveries: true } ? ", with grouped recoveries" : string.Empty;
-        return $"{what}{which} go to {where}{when}{recoveries}.";
+        var how = rule switch
+        {
+            { Digest: not null } => null,
+            { Quiet: true } => ", if something is down or needs a decision",
+            { GroupRecoveries: true } => ", with grouped recoveries",
+            _ => null,
+        };
+        return $"{what}{which} go to {where}{when}{how}.";
     }
 
     /// <summary>A name that is not taken, so that nobody has to think of one.</summary>

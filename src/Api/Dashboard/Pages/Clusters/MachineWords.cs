@@ -38,21 +38,24 @@ internal static class MachineWords
         }
 
         var worst = facets.All.Select(named => named.Facet).MaxBy(facet => facet.State)!;
+
+        // Updates that only wait for their window must not hide a reboot that nothing will do.
+        if (worst.Code is FacetCode.Pending && row.Scheduled is null && facets.Restart.NeedsRestart && worst.State == facets.Restart.State)
+        {
+            return $"{DescribeRestart(facets.Restart)} {DescribeUpdates(row, facets)}";
+        }
+
         return worst.Code switch
         {
             FacetCode.Exploited => FirstSentence(worst.Reason ?? worst.Summary),
-            FacetCode.Fixable => "It has vulnerabilities that an update closes.",
-            FacetCode.OldCode when worst == facets.Vulnerabilities => "It has vulnerabilities that a restart closes.",
-            FacetCode.Pending when worst == facets.Applications => $"Its applications need attention: {worst.Summary}.",
+            FacetCode.Fixable => "Updates are available for some of its vulnerabilities.",
+            FacetCode.OldCode when worst == facets.Vulnerabilities => "It stays vulnerable until its outdated libraries are replaced.",
             FacetCode.NotChecked when ReferenceEquals(worst, facets.Applications) => "Not all of its images and applications are checked.",
-            FacetCode.Pending when facets.Applications.Code is FacetCode.Pending =>
-                $"It lacks {worst.Summary}. It also has {facets.Applications.Summary.Split(", ")[0]}.",
-            FacetCode.Pending => $"It lacks {worst.Summary}.",
+            FacetCode.Pending => DescribeUpdates(row, facets),
             FacetCode.Worse => "It has been failing its health checks since an update.",
             FacetCode.Unbootable => "It may not come back from its next reboot.",
-            FacetCode.RestartNeeded => "It needs a reboot.",
-            FacetCode.OldCode => $"It runs {worst.Summary}.",
-            FacetCode.NoFixes => "Its repositories can't bring all fixes.",
+            FacetCode.RestartNeeded or FacetCode.OldCode => DescribeRestart(worst),
+            FacetCode.NoFixes => "Some security fixes can't reach it through its repositories.",
             FacetCode.ReleaseEnds or FacetCode.ReleaseEnded => $"{worst.Summary}.",
             _ => FirstSentence(worst.Reason ?? worst.Summary),
         };
@@ -77,6 +80,41 @@ internal static class MachineWords
         { Status: "maintenance" } => "in maintenance",
         _ => Show.Line(row.Status, 30),
     };
+
+    private static string DescribeRestart(Facet restart) =>
+        restart.Code is FacetCode.OldCode ? $"It still uses {restart.Summary}." : "It needs a reboot.";
+
+    private static string DescribeUpdates(AgentRow row, Facets facets)
+    {
+        var sentences = new List<string>();
+        if (facets.Packages.Code is FacetCode.Pending)
+        {
+            var available = row.PendingUpdates.GetValueOrDefault() - row.HeldUpdates;
+            var fixes = row.SecurityUpdates - row.HeldSecurityUpdates;
+            if (available > 0)
+            {
+                var including = fixes > 0 ? $", including {Show.Count(fixes.Value, "security fix", "security fixes")}" : null;
+                sentences.Add($"{Show.Count(available, "update is", "updates are")} available{including}.");
+            }
+
+            if (row.HeldSecurityUpdates > 0)
+            {
+                sentences.Add($"{Show.Count(row.HeldSecurityUpdates, "security fix is", "security fixes are")} on hold.");
+            }
+
+            if (row.HeldUpdates - row.HeldSecurityUpdates is > 0 and var others)
+            {
+                sentences.Add($"{Show.Count(others, "update is", "updates are")} on hold.");
+            }
+        }
+
+        if (facets.Applications.Code is FacetCode.Pending)
+        {
+            sentences.Add($"It has {facets.Applications.Summary.Split(", ")[0]}.");
+        }
+
+        return string.Join(' ', sentences);
+    }
 
     private static string Uptime(TimeSpan span) => span switch
     {

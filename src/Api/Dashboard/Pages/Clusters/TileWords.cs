@@ -37,7 +37,7 @@ internal static class TileWords
         {
             return failure.Code switch
             {
-                JobCode.RolledBack => "Update rolled back",
+                JobCode.RolledBack or JobCode.ProjectRolledBack => "Update rolled back",
                 JobCode.Reverted => "Update reverted",
                 _ => "Last update failed",
             };

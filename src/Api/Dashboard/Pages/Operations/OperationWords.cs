@@ -20,8 +20,12 @@ internal static class OperationWords
     };
 
     /// <summary>How a task's chip is meant. A plan that has found a blocking obstacle has succeeded, and is no good news.</summary>
-    public static Mood MoodOf(TaskView operation) =>
-        operation.StatusText is TaskView.Blocked or TaskView.PartlyTried ? Mood.Warning : MoodOf(operation.Status);
+    public static Mood MoodOf(TaskView operation) => operation.StatusText switch
+    {
+        TaskView.Blocked or TaskView.PartlyTried => Mood.Warning,
+        "undone" or "reverted" => Mood.Neutral,
+        _ => MoodOf(operation.Status),
+    };
 
     /// <summary>The title of a task's page.</summary>
     public static string TitleOf(TaskView operation)
