@@ -107,6 +107,8 @@ internal static class MemoryServer
 
         public Task<IReadOnlyDictionary<string, OperationStatus>> StatusesOf(JobId batch) => throw new NotSupportedException("There are no batches while dispatching is measured.");
 
+        public Task<OperationPage> ListChanges(HistoryQuery query) => throw new NotSupportedException();
+
         public Task<OperationPage> List(OperationQuery query) => throw new NotSupportedException("Nobody lists operations while dispatching is measured.");
     }
 

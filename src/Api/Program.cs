@@ -20,6 +20,7 @@ using NannyOrleans.Api.Diagnoses;
 using NannyOrleans.Api.Freezes;
 using NannyOrleans.Api.Groups;
 using NannyOrleans.Api.Hosting;
+using NannyOrleans.Api.Histories;
 using NannyOrleans.Api.HostRegistration;
 using NannyOrleans.Api.HostUpgrades;
 using NannyOrleans.Api.Http;
@@ -211,6 +212,8 @@ static WebApplication Build(string[] args)
     audited.MapRollbacks();
     audited.MapWatches();
     audited.MapReverts();
+    audited.MapUndo();
+    audited.MapHistory();
     audited.MapDependencies();
     audited.MapHealthCoverage();
     audited.MapAlerts();

@@ -66,7 +66,7 @@ internal static class CommandLine
             DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(),
             AuditCommand.Build(), .. LoginCommands.Build(),
             ProtectionCommands.Build(), RevertCommand.Build(), RevertKernelCommand.Build(), RollbackCommand.Build(),
-            RestorePointCommands.Build(),
+            RestorePointCommands.Build(), HistoryCommand.Build(), UndoCommand.Build(),
             WatchCommands.Probe(), WatchCommands.Accept(), .. DependencyCommands.Build(),
             AlertCommands.Alerts(), MuteCommands.Build(), AlertCommands.Limits(), NotificationCommands.Build(), ComplianceCommands.Build(),
             ClusterCommand.Build(), ScriptCommands.Build(), ServerCommand.Build(), AdvisoryCommands.Build(),

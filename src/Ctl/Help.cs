@@ -6,21 +6,23 @@ namespace NannyOrleans.Ctl;
 
 /// <summary>The parser's help with our own list of commands: each under its first name only, and the root's below headings.</summary>
 /// <param name="usual">The parser's help.</param>
-internal sealed class Help(SynchronousCommandLineAction usual) : SynchronousCommandLineAction
+/// <param name="listsAll">False to list only the root's everyday commands.</param>
+internal sealed class Help(SynchronousCommandLineAction usual, bool listsAll) : SynchronousCommandLineAction
 {
+    public const string All = "--help-all";
+
     private const string ListTitle = "Commands:";
 
-    // One word each, for the manual page. The last also has all commands that are not named here.
+    // One word each, for the manual page. Only the first is in the short help, and the last also has all commands that are not named.
     private static readonly (string Title, string Commands)[] Headings =
     [
-        ("Daily:", "status updates check install restart rolling-update task rollback hold cve"),
+        ("Everyday:", "login status machines updates install history undo hold restart rolling-update schedule alerts"),
         ("Machines:",
-            "machines clusters applications packages diagnose release restore-point probe accept edit release-upgrade upgrade-check"),
-        ("Security:", "vulnerabilities risk advisories compliance audit"),
-        ("Automation:",
-            "setup schedule coverage freeze group protection guest-settings guest-agent update-commands script alert mute limit "
-            + "notification"),
-        ("Administration:", "login logout context host forget people tokens server export apply completion"),
+            "check task report revert rollback restore-point clusters applications packages diagnose release probe accept edit "
+            + "release-upgrade upgrade-check"),
+        ("Security:", "vulnerabilities cve risk advisories compliance audit"),
+        ("Automation:", "setup coverage freeze group protection guest-settings guest-agent update-commands script mute limit notification"),
+        ("Administration:", "logout context node forget user tokens server export apply completion"),
     ];
 
     public override bool ClearsParseErrors => true;
@@ -28,7 +30,14 @@ internal sealed class Help(SynchronousCommandLineAction usual) : SynchronousComm
     public static void Install(RootCommand root)
     {
         var option = root.Options.OfType<HelpOption>().Single();
-        option.Action = new Help((SynchronousCommandLineAction)option.Action!);
+        var usual = (SynchronousCommandLineAction)option.Action!;
+        option.Action = new Help(usual, listsAll: false);
+        root.Options.Add(new Option<bool>(All)
+        {
+            Description = "Show all commands, not only the everyday ones.",
+            Arity = ArgumentArity.Zero,
+            Action = new Help(usual, listsAll: true),
+        });
     }
 
     public override int Invoke(ParseResult parseResult)
@@ -47,8 +56,9 @@ internal sealed class Help(SynchronousCommandLineAction usual) : SynchronousComm
         }
 
         var command = parseResult.CommandResult.Command;
-        var labelWidth = command.Subcommands.Max(below => Label(below).Length);
-        foreach (var (title, commands) in Sections(command))
+        var sections = Sections(command).Take(listsAll ? Headings.Length : 1).ToArray();
+        var labelWidth = sections.SelectMany(section => section.Commands).Max(below => Label(below).Length);
+        foreach (var (title, commands) in sections)
         {
             output.Write($"\n{title}\n");
             foreach (var below in commands)
@@ -59,6 +69,11 @@ internal sealed class Help(SynchronousCommandLineAction usual) : SynchronousComm
         }
 
         output.Write(command is RootCommand ? "\nFor all about one command, run: nannyctl COMMAND --help\n" : "\n");
+        if (command is RootCommand && !listsAll)
+        {
+            output.Write($"For the other commands, run: nannyctl {All}\n");
+        }
+
         return exitCode;
     }
 

@@ -135,6 +135,7 @@ public static class SiloSetup
         FeedImports.AddTo(builder, options);
         builder.Services.AddHostedService<AdvisoryDownloads>();
         builder.Services.AddHostedService(provider => ActivatorUtilities.CreateInstance<OperationPruning>(provider, options));
+        builder.Services.AddHostedService<ChangeIndexing>();
     }
 
     /// <summary>Connects this process to silos in others.</summary>

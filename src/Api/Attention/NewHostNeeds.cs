@@ -18,7 +18,7 @@ internal static class NewHostNeeds
         if (waiting.Count > Most)
         {
             var cause = $"{Wording.Count(waiting.Count, "host")} in all ask to connect.";
-            rows.Add(new(NeedRank.NewHost, "More hosts", cause, null) { Detail = "nannyctl host waiting lists them." });
+            rows.Add(new(NeedRank.NewHost, "More hosts", cause, null) { Detail = "nannyctl node waiting lists them." });
         }
 
         var byClusters = successions.GroupBy(pair => (pair.Predecessor.Cluster ?? pair.Predecessor.Id, pair.Successor.Cluster));

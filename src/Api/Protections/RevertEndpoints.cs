@@ -110,7 +110,7 @@ internal static class RevertEndpoints
         return await RollbackEndpoints.Queue(entry, log);
     }
 
-    private static RevertibleUpdateView Describe(RevertOption option) => new(
+    internal static RevertibleUpdateView Describe(RevertOption option) => new(
         option.Update.Id.Value, option.Update.CompletedAt ?? option.Update.CreatedAt, option.Until,
         [
             .. option.Packages.Select(

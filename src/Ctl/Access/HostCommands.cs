@@ -7,7 +7,7 @@ using NannyOrleans.Domain.Agents;
 
 namespace NannyOrleans.Ctl.Access;
 
-/// <summary><c>nannyctl host</c>: which hosts and machines have an agent, and which are let in.</summary>
+/// <summary><c>nannyctl node</c>: which hosts and machines have an agent, and which are let in.</summary>
 internal static class HostCommands
 {
     private static Column<AgentRow>[] Columns =>
@@ -29,9 +29,14 @@ internal static class HostCommands
         new("code", row => row.Code) { IsWhole = true },
     ];
 
-    public static Command Build() => CommandLine.Group(
-        "host", "List, approve, upgrade, replace or revoke hosts and other machines with an agent.",
-        List(), Waiting(), Approve(), Deny(), UpgradeCommand.Build(), LeavingCommands.Replace(), Revoke());
+    public static Command Build()
+    {
+        var command = CommandLine.Group(
+            "node", "List, approve, upgrade, replace or revoke nodes and other machines with an agent.",
+            List(), Waiting(), Approve(), Deny(), UpgradeCommand.Build(), LeavingCommands.Replace(), Revoke());
+        command.Aliases.Add("host");
+        return command;
+    }
 
     private static Command Waiting()
     {
@@ -69,7 +74,7 @@ internal static class HostCommands
 
     private static Argument<string> Code() => new("CODE")
     {
-        Description = "The code that nannyagent register shows on the host. nannyctl host waiting lists it too.",
+        Description = "The code that nannyagent register shows on the host. nannyctl node waiting lists it too.",
         HelpName = "CODE",
     };
 

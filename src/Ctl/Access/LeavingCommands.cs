@@ -6,7 +6,7 @@ using NannyOrleans.Domain.Agents;
 
 namespace NannyOrleans.Ctl.Access;
 
-/// <summary><c>nannyctl forget</c> and <c>nannyctl host replace</c>.</summary>
+/// <summary><c>nannyctl forget</c> and <c>nannyctl node replace</c>.</summary>
 internal static class LeavingCommands
 {
     public static Command Forget()

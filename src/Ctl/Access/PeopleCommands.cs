@@ -5,7 +5,7 @@ using NannyOrleans.Ctl.Listings;
 
 namespace NannyOrleans.Ctl.Access;
 
-/// <summary><c>nannyctl people</c></summary>
+/// <summary><c>nannyctl user</c></summary>
 internal static class PeopleCommands
 {
     private const string Path = "api/people";
@@ -18,9 +18,13 @@ internal static class PeopleCommands
         new("second_factor", row => row.SecondFactor) { Words = row => YesOrNo(row.Value.SecondFactor), Rank = 1 },
     ];
 
-    public static Command Build() =>
-        CommandLine.Group(
-            "people", "List users' accounts and roles, or change them. For administrators.", List(), Add(), Change(), Remove());
+    public static Command Build()
+    {
+        var command = CommandLine.Group(
+            "user", "List users' accounts and roles, or change them. For administrators.", List(), Add(), Change(), Remove());
+        command.Aliases.Add("people");
+        return command;
+    }
 
     private static Command List()
     {

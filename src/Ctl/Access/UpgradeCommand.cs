@@ -7,7 +7,7 @@ using NannyOrleans.Ctl.Tasks;
 
 namespace NannyOrleans.Ctl.Access;
 
-/// <summary><c>nannyctl host upgrade</c></summary>
+/// <summary><c>nannyctl node upgrade</c></summary>
 internal static class UpgradeCommand
 {
     private const int InOneFilter = 20;

@@ -7,7 +7,7 @@ using NannyOrleans.Domain.Alerts;
 
 namespace NannyOrleans.Ctl.Alerts;
 
-/// <summary><c>nannyctl alert</c> and <c>limit</c>.</summary>
+/// <summary><c>nannyctl alerts</c> and <c>limit</c>.</summary>
 internal static class AlertCommands
 {
     /// <summary>The text has the room. That an alert is muted or seen stands beside its severity.</summary>
@@ -62,9 +62,9 @@ internal static class AlertCommands
         var list = NamedThings.Plain(
             "list", "List open alerts, the worst first.", call => List(call, call.Parsed.GetValue(ended), machines));
         var command = CommandLine.Group(
-            "alert", "Alerts: what needs your attention.",
+            "alerts", "Alerts: what needs your attention.",
             machines.AddTo(NamedThings.With(list, ended, Listing.Option)), show, seen, MuteCommands.OfOneAlert(id));
-        command.Aliases.Add("alerts");
+        command.Aliases.Add("alert");
         return command;
     }
 
@@ -124,7 +124,7 @@ internal static class AlertCommands
         listing.Write(Columns, rows, doubt is null ? "No alerts." : "No alerts are known.");
         if (rows.Length > 0 && !ended)
         {
-            listing.Say("To see what helps: nannyctl alert show ID");
+            listing.Say("To see what helps: nannyctl alerts show ID");
         }
 
         if (machines.IsGiven(call.Parsed))

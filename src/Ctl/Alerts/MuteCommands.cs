@@ -8,7 +8,7 @@ using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Alerts;
 
-/// <summary><c>nannyctl mute</c> and <c>nannyctl alert mute</c>.</summary>
+/// <summary><c>nannyctl mute</c> and <c>nannyctl alerts mute</c>.</summary>
 internal static class MuteCommands
 {
     private static readonly NamedThings Mutes = new("mute", under: "alerts/");

@@ -60,7 +60,8 @@ internal static class RevertCommand
                 return null;
             }
 
-            return await Revert(call, name, path, repairs.Value, call.Parsed.GetValue(packages) ?? []);
+            var named = call.Parsed.GetValue(packages) ?? [];
+            return await Revert(call, name, Choose(call, name, repairs.Value, named), named, call.Parsed.GetValue(Force));
         });
         command.Arguments.Add(machine);
         command.Arguments.Add(packages);
@@ -106,7 +107,7 @@ internal static class RevertCommand
         return "These packages belong to different updates, so revert them one at a time.";
     }
 
-    private static async Task<string> Revert(Invocation call, string name, string path, RepairsView repairs, string[] packages)
+    private static RevertibleUpdateView Choose(Invocation call, string name, RepairsView repairs, string[] packages)
     {
         var wanted = call.Parsed.GetValue(Update) ?? string.Empty;
         var update = repairs.Updates.FirstOrDefault(one => one.Update.EndsWith(wanted, StringComparison.OrdinalIgnoreCase)
@@ -116,6 +117,13 @@ internal static class RevertCommand
             throw new CtlFailure($"{ExplainNoMatch(repairs, wanted, packages)} To see what can be reverted: nannyctl revert {name} --list");
         }
 
+        return update;
+    }
+
+    /// <summary>Asks for consent, reverts and waits for the result.</summary>
+    internal static async Task<string> Revert(Invocation call, string name, RevertibleUpdateView update, string[] packages, bool isForced)
+    {
+        var path = $"api/agents/{Uri.EscapeDataString(name)}";
         var chosen = update.Packages.Where(package => packages is [] ? package.Risk is null : packages.Contains(package.Name)).ToArray();
         foreach (var risky in update.Packages.Where(package => packages is [] && package.Risk is not null).GroupBy(package => package.Risk))
         {
@@ -135,7 +143,7 @@ internal static class RevertCommand
         {
             Update = update.Update,
             Packages = packages is [] ? null : packages,
-            Force = call.Parsed.GetValue(Force) ? true : null,
+            Force = isForced ? true : null,
         };
         var started = new TaskSeen(await call.Post<TaskView>($"{path}/revert", Body.Of(request)));
         var tasks = await TaskWait.OnStandardError().ForAll(

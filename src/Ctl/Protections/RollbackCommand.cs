@@ -15,7 +15,7 @@ internal static class RollbackCommand
     private const int NamedInTable = 2;
     private const int NamedInQuestion = 20;
 
-    private static readonly Option<bool> MoveBackupJobs = new("--move-backup-jobs")
+    internal static readonly Option<bool> MoveBackupJobs = new("--move-backup-jobs")
     {
         Description = "When restoring a backup, replace the old guest with the new one in your Proxmox VE backup jobs.",
         Arity = ArgumentArity.Zero,
@@ -42,7 +42,7 @@ internal static class RollbackCommand
             HelpName = "NAME",
         };
         var list = new Option<bool>("--list") { Description = "Only list its snapshots and backups.", Arity = ArgumentArity.Zero };
-        var command = NamedThings.Plain("rollback", "Undo an update: roll a guest back to its snapshot or backup.", async call =>
+        var command = NamedThings.Plain("rollback", "Roll a guest back to a snapshot or backup, losing its data since then.", async call =>
         {
             var name = call.Parsed.GetRequiredValue(guest);
             var path = $"api/agents/{Uri.EscapeDataString(name)}/restore-points";
@@ -142,7 +142,8 @@ internal static class RollbackCommand
         }
     }
 
-    private static async Task<string> GoBack(Invocation call, string name, RestorePointView point)
+    /// <summary>Asks for consent, rolls back or restores, and waits for the result.</summary>
+    internal static async Task<string> GoBack(Invocation call, string name, RestorePointView point)
     {
         foreach (var line in Warning(point))
         {

@@ -138,7 +138,13 @@ public static class BatchMachine
         return entry with
         {
             Job = entry.Job with { StartBy = order.StartBy },
-            Operation = entry.Operation with { Batch = order.Batch, Origin = order.Origin, RequestedAt = order.RequestedAt },
+            Operation = entry.Operation with
+            {
+                Batch = order.Batch,
+                Origin = order.Origin,
+                RequestedAt = order.RequestedAt,
+                ScheduleName = order.ScheduleName,
+            },
         };
     }
 

@@ -53,6 +53,7 @@ public static class CampaignJobs
                 Reason = says,
                 RequestedBy = order.RequestedBy,
                 Origin = OperationOrigin.Campaign,
+                ScheduleName = order.ScheduleName,
                 CreatedAt = now,
             },
             LastOutcome: null,

@@ -78,6 +78,10 @@ public record PatchOptions
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ApprovedBy { get; init; }
 
+    /// <summary>The schedule that has started it; absent for other work, and for tasks of earlier releases.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ScheduleName { get; init; }
+
     // The released flags. They follow from the kind of work, and only StoredWork reads them.
     [JsonInclude]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

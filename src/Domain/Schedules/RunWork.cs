@@ -26,6 +26,7 @@ public static class RunWork
             StartAt = run.StartedAt,
             StartBy = run.Window.End,
             ApprovedBy = run.AnsweredBy,
+            ScheduleName = run.Schedule.Name,
             Origin = OperationOrigin.Schedule,
             IsScheduledCheck = run.Schedule.Action is ScheduleAction.Check,
             ExploitedOnly = run.Schedule.Patch.ExploitedOnly || run.Schedule.IsExploitedOnly, // an older silo drops the first
@@ -55,6 +56,7 @@ public static class RunWork
         var scheduled = order with
         {
             ApprovedBy = run.AnsweredBy,
+            ScheduleName = run.Schedule.Name,
             Nodes = order.Nodes?.Where(nodes.Contains).ToArray(),
             WindowEnd = hosts.Min(host => host.StartBy!.Value.AddSeconds(host.Takes.LongSeconds)), // earlier where a freeze begins
             Scheduled = [.. hosts.Select(host => new ScheduledNode(host.Via.Node, host.StartBy!.Value, host.IsFirst))],

@@ -95,4 +95,7 @@ public interface IOperationHistory
 
     /// <summary>The operations that a query selects.</summary>
     Task<OperationPage> List(OperationQuery query);
+
+    /// <summary>Lists one page of History. Its total counts only that page, because a full count would take too long.</summary>
+    Task<OperationPage> ListChanges(HistoryQuery query);
 }

@@ -9,6 +9,10 @@ public interface IOperationsGrain : IGrainWithIntegerKey
     /// <inheritdoc cref="IOperationHistory.List"/>
     [Alias("List")]
     Task<OperationPage> List(OperationQuery query);
+
+    /// <inheritdoc cref="IOperationHistory.ListChanges"/>
+    [Alias("ListHistory")]
+    Task<OperationPage> ListHistory(HistoryQuery query);
 }
 
 [Orleans.Concurrency.Reentrant]
@@ -17,4 +21,6 @@ public interface IOperationsGrain : IGrainWithIntegerKey
 internal sealed class OperationsGrain(IOperationHistory history) : Grain, IOperationsGrain
 {
     public Task<OperationPage> List(OperationQuery query) => history.List(query);
+
+    public Task<OperationPage> ListHistory(HistoryQuery query) => history.ListChanges(query);
 }

@@ -44,6 +44,7 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
                 }
 
                 await LedgerWrites.Take(database, operation, clock.GetUtcNow());
+                await ChangeIndex.Add(database, operation);
                 await database.Execute(
                     $"""
                     INSERT INTO "operation_outputs" ("Id", "StandardOutput", "StandardError")
@@ -89,6 +90,14 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
         return new(total, [.. records.Select(Read)]);
     }
 
+    public async Task<OperationPage> ListChanges(HistoryQuery query)
+    {
+        await using var database = await databases.CreateDbContextAsync();
+        var ids = await ChangeIndex.Find(database, query);
+        var records = await database.Operations.Where(row => ids.Contains(row.Id)).Select(row => row.Record).ToListAsync();
+        return new(records.Count, [.. records.Select(Read).OrderBy(task => ids.IndexOf(task.Id.Value))]);
+    }
+
     public async Task<IReadOnlyDictionary<string, OperationStatus>> StatusesOf(JobId batch)
     {
         await using var database = await databases.CreateDbContextAsync();
@@ -126,6 +135,11 @@ internal sealed class OperationHistory(IDbContextFactory<HistoryDb> databases, H
         foreach (var batch in await batches.Where(batch => !database.Operations.Any(row => row.Batch == batch && !old.Contains(row.Id))).ToListAsync(cancellationToken))
         {
             await emptied(JobId.Parse(batch));
+        }
+
+        if (!checks && old.Count > 0)
+        {
+            await ChangeIndex.Remove(database, old, cancellationToken);
         }
 
         // The output first: a row without one is still found by the next turn, an output without a row never would be.

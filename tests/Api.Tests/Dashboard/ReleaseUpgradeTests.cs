@@ -69,21 +69,20 @@ public sealed class ReleaseUpgradeTests
     }
 
     [Theory]
-    [InlineData("plan", "Plan of the upgrade to Debian 12", "1 package, no obstacles")]
-    [InlineData("blocked", "Plan of the upgrade to Debian 12", "Blocked by 1 obstacle")]
-    [InlineData("worked", "Rehearsal of the upgrade to Debian 12", "Worked on a copy in 6 min 12 s, 1 health check not tried")]
-    [InlineData("partial", "Rehearsal of the upgrade to Debian 12", "Partly tried on a copy in 6 min 12 s, 1 health check not tried")]
-    [InlineData("broke", "Rehearsal of the upgrade to Debian 12 failed", "It broke.")]
-    [InlineData("upgraded", "Release upgrade to Debian 12", "1 package installed")]
-    [InlineData("undone", "Release upgrade to Debian 12 rolled back", "It broke.")]
-    public void A_task_is_no_check_and_no_update(string kind, string title, string detail)
+    [InlineData("plan", "Plan of the upgrade to Debian 12")]
+    [InlineData("blocked", "Plan of the upgrade to Debian 12")]
+    [InlineData("worked", "Rehearsal of the upgrade to Debian 12")]
+    [InlineData("partial", "Rehearsal of the upgrade to Debian 12")]
+    [InlineData("broke", "Rehearsal of the upgrade to Debian 12 failed")]
+    [InlineData("upgraded", "Release upgrade to Debian 12")]
+    [InlineData("undone", "Release upgrade to Debian 12 rolled back")]
+    public void A_task_is_no_check_and_no_update(string kind, string title)
     {
         var stored = Tasks(kind)[0];
         var words = new UpgradeTask(stored.Work, stored.Release, stored.Rehearsal);
         var task = stored with { Title = words.Name, Summary = words.Result };
 
         Assert.Equal(title, TaskWords.Title(task));
-        Assert.StartsWith(detail, TaskWords.Detail(task));
     }
 
     [Theory]

@@ -106,6 +106,8 @@ public sealed class AccessTests(SharedServer shared)
         ["POST /api/schedules/{name}/runs/{id}/approve"] = "approve",
         ["POST /api/schedules/{name}/runs/{id}/reject"] = "approve",
         ["POST /api/presets/recommended"] = "operate",
+        ["GET /api/history"] = "view",
+        ["GET /api/agents/{id}/undo"] = "view",
         ["POST /api/presets/homelab"] = "operate",
         ["GET /api/coverage"] = "administer everywhere",
         ["POST /api/coverage"] = "administer everywhere",

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using NannyOrleans.Api.Tests.Support;
 
 namespace NannyOrleans.Api.Tests.Schedules;
 

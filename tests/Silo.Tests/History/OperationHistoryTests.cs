@@ -30,6 +30,57 @@ public abstract class OperationHistoryTests(TestSilo shared)
     }
 
     [Fact]
+    public async Task History_pages_and_searches_changes_including_those_of_an_earlier_release_until_they_are_pruned()
+    {
+        var at = TimeProvider.System.GetUtcNow().AddDays(-390); // not yet pruned by the silo itself
+        OperationRecord[] tasks = [Update(1, "LibSSL3"), Update(2, "curl"), Update(3, "100%_a"), Update(4)];
+        foreach (var task in tasks)
+        {
+            await History.Add(task, new(string.Empty, string.Empty), Reporter);
+        }
+
+        var databases = shared.Silo.Services.GetRequiredService<IDbContextFactory<HistoryDb>>();
+        await using var database = await databases.CreateDbContextAsync();
+        await database.Database.ExecuteSqlRawAsync("""DELETE FROM "changes"; UPDATE "changes_read" SET "At" = 0""");
+        await ActivatorUtilities.CreateInstance<ChangeIndexing>(shared.Silo.Services).CatchUp(CancellationToken.None);
+
+        HistoryQuery own = new(2) { Parts = [new(tasks[0].Target) { Until = at }] };
+        Assert.Equal([3, 2], await List(own));
+        Assert.Equal([1], await List(own with { Before = tasks[1].Id.Value }));
+        Assert.Equal([1], await List(own with { Package = "ssl" }));
+        Assert.Equal([3], await List(own with { Package = "%" }));
+        Assert.Empty(await List(own with { Clusters = ["another"] }));
+
+        var history = shared.Silo.Services.GetRequiredService<OperationHistory>();
+        await history.Prune(at.AddDays(1), 100, _ => Task.CompletedTask, CancellationToken.None);
+        Assert.Empty(await ChangeIndex.Find(database, own));
+
+        // All end in the same millisecond, as in a batch.
+        OperationRecord Update(int number, params string[] packages) => ended with
+        {
+            Id = JobId.Parse($"01M83HW1FS84TH{number:D12}"),
+            Work = WorkKind.Install,
+            Status = OperationStatus.Succeeded,
+            Failure = null,
+            Evidence = null,
+            Undoes = null,
+            Batch = null,
+            CreatedAt = at,
+            CompletedAt = at,
+            Findings = ended.Findings! with
+            {
+                Packages = [.. packages.Select(name => new PackageChange(name, "1", "2", false, null))],
+                Removed = [],
+                Failed = [],
+                ServicesRestarted = null,
+            },
+        };
+
+        async Task<IEnumerable<int>> List(HistoryQuery query) =>
+            (await History.ListChanges(query)).Operations.Select(task => Array.FindIndex(tasks, one => one.Id == task.Id) + 1);
+    }
+
+    [Fact]
     public async Task A_limit_is_stored_where_the_release_before_reads_it_too()
     {
         await History.Add(ended with { Only = ["nginx"] }, new(string.Empty, string.Empty), Reporter);

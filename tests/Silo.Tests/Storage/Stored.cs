@@ -417,6 +417,8 @@ internal static partial class Stored
             MayIsolate = true,
             Versions = ["mc=1"],
             ApprovedBy = "boss",
+            ScheduleName = "guests",
+            RequestedAt = Whole.CreatedAt,
             Source = "app",
             Repositories = new Dictionary<string, string> { ["wiki"] = "https://example.org/wiki" },
             CheckedWith = "commands",

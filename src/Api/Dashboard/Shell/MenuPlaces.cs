@@ -23,77 +23,71 @@ internal sealed record MenuPage(string Text, string Address, params string[] Bel
 }
 
 /// <summary>A place of the menu. Where it has several pages, they unfold while one of them is seen.</summary>
-internal sealed record MenuPlace(string Text, Glyph Icon, params MenuPage[] Pages)
-{
-    /// <summary>The page that an address belongs to; null where it is of another place.</summary>
-    public MenuPage? PageOf(Uri address) => Pages.LastOrDefault(page => page.Has(address));
-}
+internal sealed record MenuPlace(string Text, Glyph Icon, params MenuPage[] Pages);
 
-/// <summary>The menu, in its three parts.</summary>
+/// <summary>The six entries of the menu, and the pages under More.</summary>
 internal static class MenuPlaces
 {
+    public static readonly MenuPlace Overview = new("Overview", Glyph.Overview, new MenuPage("Overview", "/"));
+
+    public static readonly MenuPlace Machines =
+        new("Machines", Glyph.Host, new MenuPage("Machines", "/guests", "/guests/", "/machines", "/agents/", "/clusters", "/nodes/"));
+
     public static readonly MenuPlace Updates = new(
         "Updates",
         Glyph.Install,
         new("By machine", "/updates"),
         new("By package", "/updates?by=package"),
+        new("Vulnerabilities", "/vulnerabilities", "/vulnerabilities/"),
         new("Holds", "/exceptions"),
         new("Release upgrades", "/release-upgrades", "/release-upgrades/"));
 
-    public static readonly MenuPlace Vulnerabilities = new(
-        "Vulnerabilities",
-        Glyph.Shield,
-        new("Open", "/vulnerabilities", "/vulnerabilities/"),
+    public static readonly MenuPlace More = new(
+        "More",
+        Glyph.More,
+        new("Alerts", "/alerts"),
+        new("Mutes", "/mutes"),
+        new("Compliance", "/compliance"),
+        new("Accepted risks", "/accepted-risks"),
         new("Installed packages", "/installed-packages"),
-        new("Accepted risks", "/accepted-risks"));
-
-    public static readonly MenuPlace Machines = new(
-        "Machines",
-        Glyph.Host,
-        new("List", "/guests", "/guests/", "/machines", "/agents/", "/clusters", "/nodes/"),
+        new("Host upgrades", "/host-upgrades"),
+        new("Groups", "/groups"),
+        new("Scripts", "/scripts", "/scripts/"),
         new("Tree", "/topology"),
         new("Graph", "/topology?view=graph"));
 
-    public static readonly MenuPlace RollingUpdates =
-        new("Rolling updates", Glyph.Rolling, new("All", "/campaigns", "/campaigns/"), new("Host upgrades", "/host-upgrades"));
-
-    public static readonly MenuPlace Alerts = new(
-        "Alerts",
-        Glyph.Bell,
-        new("Open", "/alerts"),
-        new("Ended", "/alerts?state=ended"),
-        new("Notifications", "/notifications") { IsForAdministrators = true },
-        new("Mutes", "/mutes"));
-
-    private static readonly MenuPlace Automation = new(
-        "Automation",
-        Glyph.Calendar,
-        new("Schedules", "/schedules", "/schedules/"),
-        new("Calendar", "/calendar"),
-        new("Groups", "/groups"),
-        new("Freezes", "/freezes"));
-
-    private static readonly MenuPlace Settings = new(
-        "Settings",
-        Glyph.Settings,
-        new("Server", "/settings"),
-        new("Your account", "/tokens"),
-        new("Agents", "/agents"),
-        new("Scripts", "/scripts", "/scripts/"),
-        new("Guest settings", ScopeLinks.List, "/protection", "/limits"),
-        new("Advisories", "/settings/advisories"),
-        new("Users", "/people", "/people/") { IsForAdministrators = true },
-        new("Audit log", "/audit") { IsForAdministrators = true });
-
-    public static readonly MenuPlace[][] Parts =
+    public static readonly MenuPlace[] Main =
     [
-        [new("Overview", Glyph.Overview, new MenuPage("Overview", "/")), Updates, Vulnerabilities, Machines],
-        [RollingUpdates, Automation],
-        [
-            Alerts,
-            new("Reports", Glyph.Report, new MenuPage("Compliance", "/compliance")),
-            new("Activity", Glyph.Activity, new MenuPage("Tasks", "/operations", "/operations/")),
-            Settings,
-        ],
+        Overview,
+        Machines,
+        Updates,
+        new(
+            "History",
+            Glyph.Activity,
+            new("Changes", "/history"),
+            new("Tasks", "/operations", "/operations/"),
+            new("Rolling updates", "/campaigns", "/campaigns/"),
+            new("Ended alerts", "/alerts?state=ended")),
+        new(
+            "Automation",
+            Glyph.Calendar,
+            new("Schedules", "/schedules", "/schedules/"),
+            new("Calendar", "/calendar"),
+            new("Freezes", "/freezes")),
+        new(
+            "Settings",
+            Glyph.Settings,
+            new("Server", "/settings"),
+            new("Notifications", "/notifications") { IsForAdministrators = true },
+            new("Your account", "/tokens"),
+            new("Agents", "/agents"),
+            new("Guest settings", ScopeLinks.List, "/protection", "/limits"),
+            new("Advisories", "/settings/advisories"),
+            new("Users", "/people", "/people/") { IsForAdministrators = true },
+            new("Audit log", "/audit") { IsForAdministrators = true }),
     ];
+
+    /// <summary>Finds the page that an address belongs to; null for none. One that its parameter sets apart wins.</summary>
+    public static MenuPage? FindPage(Uri address) => Main.Append(More).SelectMany(place => place.Pages)
+        .Where(page => page.Has(address)).MaxBy(page => page.Address.Contains('?', StringComparison.Ordinal));
 }

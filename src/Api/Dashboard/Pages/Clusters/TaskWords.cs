@@ -2,8 +2,6 @@ using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Patches;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
-using NannyOrleans.Protocol.Protections;
-using NannyOrleans.Readers;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
 
@@ -30,30 +28,6 @@ internal static class TaskWords
         { PackagesUpgraded: [_, ..] packages } => $"{Show.Count(packages.Count, "update")} installed",
         { PackagesUpgraded: [] } => "Nothing to install",
         _ => $"{Kind(task)} ended",
-    };
-
-    /// <summary>Its result, and who asked for it.</summary>
-    public static string Detail(PatchView task) => task switch
-    {
-        { Failure.Message: var message } when RollbackText.FindCause(message) is { } cause => Wording.Capital(cause),
-        { Failure: { } failure } => failure.Message,
-        { CompletedAt: not null, Summary: { } summary } when HasOwnWords(task) => $"{summary} · by {task.RequestedBy}",
-        { Mode: PatchMode.DryRun, TotalCount: 0, Gaps: [_, ..] } => $"Fixes can't arrive · by {task.RequestedBy}",
-        { Mode: PatchMode.DryRun, TotalCount: 0 } => $"Found nothing to install · by {task.RequestedBy}",
-        { Mode: PatchMode.DryRun, TotalCount: { } count } => $"Found {Show.Count(count, "update")} · by {task.RequestedBy}",
-        { StartedAt: { } start, CompletedAt: { } end } => $"Took {Show.Span(end - start)} · by {task.RequestedBy}",
-        _ => $"by {task.RequestedBy}",
-    };
-
-    /// <summary>How it is meant. A check that has succeeded says nothing good of its machine.</summary>
-    public static Mood MoodOf(PatchView task) => task.Status switch
-    {
-        OperationStatus.Pending => Mood.Waiting,
-        OperationStatus.Running => Mood.Busy,
-        OperationStatus.Succeeded when task.Mode is PatchMode.DryRun => Mood.Neutral,
-        OperationStatus.Succeeded => Mood.Good,
-        OperationStatus.Cancelled => Mood.Neutral,
-        _ => Mood.Bad,
     };
 
     private static bool HasOwnWords(PatchView task) => task.Work.IsOfRelease() || task.Work.IsRehearsal();
