@@ -73,7 +73,7 @@ public sealed class AlertPageTests(Installation installation)
         var page = tab.Page;
         await Chromium.SignIn(page.Context, new(server.Url), "admin", Server.Password);
         await tab.Visit("/");
-        await Follow("Alerts");
+        await Follow("Settings");
         await Follow("Notifications");
         await Click("ntfy");
         await Fill("Topic address", $"{world.Web}/ntfy/homelab");
@@ -93,7 +93,8 @@ public sealed class AlertPageTests(Installation installation)
             JsonNode.Parse("""{"name":"s","action":"patch-guests","when":"0 0 29 2 *"}"""));
         await server.Send(HttpMethod.Post, "/api/schedules/s/runs");
         await tab.Become(Look.Light); // on a phone the menu is closed
-        await Follow("Open");
+        await page.Locator("summary", new() { HasText = "More" }).First.ClickAsync();
+        await Follow("Alerts");
         await Click("Mark as seen");
         await Click("Mute…");
         var lastDay = DateTime.UtcNow.AddDays(3);

@@ -88,8 +88,8 @@ public sealed class HoldPageTests
         await page.GetByText("Options", new() { Exact = true }).ClickAsync();
         await Inspect(tab, "install-options");
         await Button(page, "Cancel").ClickAsync();
-        await page.GetByRole(AriaRole.Region, new() { Name = "Protection" }).GetByRole(AriaRole.Link, new() { Name = "Guest settings" })
-            .ClickAsync();
+        await tab.Unfold("Protection");
+        await page.GetByRole(AriaRole.Link, new() { Name = "Guest settings" }).ClickAsync();
         await Expect(Button(page, "Save settings")).ToBeVisibleAsync();
         await Inspect(tab, "guest-protection");
         Assert.Empty(tab.Complaints);
@@ -115,10 +115,13 @@ public sealed class HoldPageTests
         });
 
         await tab.Visit("/agents/shop");
+        await tab.Unfold("Protection");
         await Expect(page.GetByText("The packages at fault are reverted without losing data.")).ToBeVisibleAsync();
-        await page.GetByRole(AriaRole.Button, new() { Name = "Revert…" }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Undo" }).ClickAsync();
+        await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("No data is lost");
+        await page.GetByRole(AriaRole.Button, new() { Name = "Choose packages…" }).ClickAsync();
         await page.GetByRole(AriaRole.Checkbox, new() { Name = "curl" }).UncheckAsync();
-        await page.GetByRole(AriaRole.Button, new() { Name = "Revert", Exact = true }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Revert", Exact = true }).Last.ClickAsync();
 
         var revert = await staged.Fleet["pve1"].NextPatch();
         Assert.Equal(update.Id, revert.Revert!.Update);
@@ -138,6 +141,7 @@ public sealed class HoldPageTests
         await staged.Fleet.AddCluster("home", new StagedHost("pve1", shop));
 
         await tab.Visit("/agents/shop");
+        await tab.Unfold("Protection");
         await Button(page, "Remove…").ClickAsync();
         await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("can then no longer be rolled back");
         await Inspect(tab, "remove-snapshot");

@@ -118,6 +118,7 @@ public sealed class JourneyTests(Installation installation)
         var updates = tab.Page.GetByRole(AriaRole.Table, new() { Name = "Pending updates" });
         await Expect(updates).ToContainTextAsync("lab-web");
         Assert.Equal(LabCluster.Old, await installation.Lab.Versions(vmid)); // looking changes nothing
+        await tab.Unfold("Resources");
         await Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Open in Proxmox" }))
             .ToHaveAttributeAsync("href", new Regex($":8006/.*{vmid}"));
 
@@ -148,7 +149,7 @@ public sealed class JourneyTests(Installation installation)
         var after = new Dictionary<string, string>(LabCluster.New) { ["lab-db"] = LabCluster.Old["lab-db"] };
         Assert.Equal(after, await installation.Lab.Versions(vmid));
         await tab.Visit($"/guests/lxc-{vmid}");
-        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "Recent activity" })).ToContainTextAsync("3 updates installed");
+        await Expect(tab.Page.GetByRole(AriaRole.Region, new() { Name = "History" })).ToContainTextAsync("Updated ");
         await Expect(updates).ToContainTextAsync("lab-db"); // what is left
 
         await updates.GetByRole(AriaRole.Button, new() { Name = "Hold lab-db" }).ClickAsync();
@@ -278,7 +279,7 @@ public sealed class JourneyTests(Installation installation)
     public Task Who_may_only_look_is_offered_nothing_else() => installation.Browse(Look.Moving, Person.Viewer, async tab =>
     {
         await tab.Visit("/guests/lxc-100");
-        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "Resources" })).ToBeVisibleAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "History" })).ToBeVisibleAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "Check for updates" })).ToHaveCountAsync(0);
         await Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Users" })).ToHaveCountAsync(0);
         foreach (var path in new[] { "/people", "/audit" })

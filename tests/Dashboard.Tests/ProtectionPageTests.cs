@@ -17,8 +17,8 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         var page = tab.Page;
         await Chromium.SignIn(page.Context, new(lab.Server.Url), "admin", Server.Password);
         await tab.Visit($"/agents/{vmid}");
-        await page.GetByRole(AriaRole.Region, new() { Name = "Protection" }).GetByRole(AriaRole.Link, new() { Name = "Guest settings" })
-            .ClickAsync();
+        await tab.Unfold("Protection");
+        await page.GetByRole(AriaRole.Link, new() { Name = "Guest settings" }).ClickAsync();
         await page.GetByLabel("Roll back automatically").SelectOptionAsync("never");
         await Click("Add health check");
         await page.GetByLabel("TCP port").FillAsync("8080");
@@ -32,8 +32,7 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         await Expect(page.GetByText("connection to port 8080: Connection refused", new() { Exact = true })).ToBeVisibleAsync();
         await DashboardPageTests.Inspect(tab, "probe-failed", Look.Light);
         await tab.Visit($"/agents/{vmid}");
-        await page.GetByRole(AriaRole.Region, new() { Name = "Protection" })
-            .GetByRole(AriaRole.Button, new() { Name = "Roll back…", Exact = true }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Undo" }).ClickAsync();
         await Expect(page.GetByText("loses all changes on its root disk since then")).ToBeVisibleAsync();
         await Click("Roll back");
         await Expect(page.GetByRole(AriaRole.Heading, new() { Name = "Rolled back" })).ToBeVisibleAsync();

@@ -38,7 +38,8 @@ public sealed class ScopeFormTests
         Assert.Equal("[]", (await admin.Get("/api/guest-settings")).Body);
 
         await tab.Visit("/guests/shop");
-        await page.GetByRole(AriaRole.Region, new() { Name = "Protection" }).GetByText("Guest settings").ClickAsync();
+        await tab.Unfold("Protection");
+        await page.GetByRole(AriaRole.Link, new() { Name = "Guest settings" }).ClickAsync();
         await Field("ask_registries").SelectOptionAsync(bool.FalseString);
         await Save();
         await Expect(page).ToHaveURLAsync("/guests/shop");

@@ -26,9 +26,13 @@ internal static class HistoryWords
             Detail = details is [] ? null : Shorten(string.Join(" · ", details)),
             Schedule = task.ScheduleName,
             Packages = installed,
-            IsUpdate = installed is not [],
+            IsUpdate = installed is not [] || IsLeftHalfDone(task, kind),
         };
     }
+
+    private static bool IsLeftHalfDone(OperationRecord task, string kind) =>
+        kind is "failed" && task.Work is WorkKind.Install or WorkKind.ReleaseUpgrade && task.Evidence is not { RolledBack: true }
+        && (task.Findings?.Failed is [_, ..] || task.Evidence is { Snapshot: not null } or { Backup: not null });
 
     private static string Shorten(string text) => PrintableText.Line(Digests.Shorten(text), LongestText);
 

@@ -76,7 +76,8 @@ internal static class UndoEndpoints
         }
 
         var entry = HistoryWords.Describe(chosen);
-        return TypedResults.Ok(new UndoView(entry.Id, entry.At, Digests.Shorten(HistoryWords.DescribeUpdate(entry.Packages)), ways));
+        var text = entry.Packages is [] ? entry.Text : Digests.Shorten(HistoryWords.DescribeUpdate(entry.Packages));
+        return TypedResults.Ok(new UndoView(entry.Id, entry.At, text, ways));
     }
 
     private static UndoWay DescribeRevert(OperationRecord update, Outcome<RevertOption> found, Target machine)

@@ -22,7 +22,7 @@ public sealed record HistoryEntry(string Id, DateTimeOffset At, string AgentId, 
     /// <summary>The packages, images and applications that it installed and that stayed.</summary>
     public IReadOnlyList<HistoryPackage> Packages { get; init; } = [];
 
-    /// <summary>True for an update that left something installed. <c>GET /api/agents/{id}/undo</c> says how it can be undone now.</summary>
+    /// <summary>True for an update that may have left something installed. <c>GET /api/agents/{id}/undo</c> says how to undo it.</summary>
     public bool IsUpdate { get; init; }
 }
 

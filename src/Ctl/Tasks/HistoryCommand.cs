@@ -24,14 +24,14 @@ internal static class HistoryCommand
 
     public static Command Build()
     {
-        var machine = new Argument<string?>("MACHINE")
+        var machine = new Argument<string?>("NAME")
         {
-            Description = "A guest, node or machine. Default: all.",
-            HelpName = "MACHINE",
+            Description = "One guest, node or machine. Default: all.",
+            HelpName = "NAME",
             Arity = ArgumentArity.ZeroOrOne,
         };
         machine.CompletionSources.Add(ServerNames.Machines);
-        var package = new Option<string?>("--package") { Description = "Only packages with this in their name.", HelpName = "NAME" };
+        var package = new Option<string?>("--package") { Description = "Only packages with this in their name.", HelpName = "TEXT" };
         var since = new TimeOption("--since", "From when, or how far back", MomentRole.Past);
         var limit = new Option<int>("--limit") { Description = "The most entries.", HelpName = "NUMBER", DefaultValueFactory = _ => 50 };
         var command = new Command("history", "Show updates, repairs and reboots, newest first.")

@@ -54,7 +54,7 @@ public sealed class CtlValueTests
                 || one.Option is TimeOption { Name: "--before" })
             .ToArray();
         Assert.Superset(
-            new HashSet<string> { "hold", "freeze", "mute", "alert", "tokens", "audit", "install", "rolling-update" },
+            new HashSet<string> { "hold", "freeze", "mute", "alerts", "tokens", "audit", "install", "rolling-update" },
             times.Select(one => one.Path[0]).ToHashSet());
         foreach (var (path, option) in times)
         {

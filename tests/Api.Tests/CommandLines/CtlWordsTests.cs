@@ -24,16 +24,21 @@ public sealed class CtlWordsTests
     private static readonly RootCommand Root = CommandLine.Build();
 
     [Fact]
-    public void The_help_has_five_headings_the_daily_commands_first_and_each_command_under_one_name()
+    public void The_short_help_has_twelve_commands_and_the_long_one_has_each_under_one_name()
     {
-        var sections = Help("--help").Split("\n\n").Select(section => section.Split('\n')).SkipWhile(lines => lines[0] is not "Daily:")
-            .SkipLast(1).ToArray();
-        Assert.Equal(["Daily:", "Machines:", "Security:", "Automation:", "Administration:"], sections.Select(lines => lines[0]));
-        Assert.Equal("status updates check install restart rolling-update task rollback hold cve", string.Join(' ', Names(sections[0])));
+        var sections = ListSections("--help-all");
+        Assert.Equal(["Everyday:", "Machines:", "Security:", "Automation:", "Administration:"], sections.Select(lines => lines[0]));
+        Assert.Equal(
+            "login status machines updates install history undo hold restart rolling-update schedule alerts",
+            string.Join(' ', Names(Assert.Single(ListSections("--help")))));
         Assert.Equal(Root.Subcommands.Select(command => command.Name).Order(), sections.SelectMany(Names).Order());
 
         Assert.Matches(@"(?m)^  end <CLUSTER> <ID> +End a rolling update", Help("campaign --help"));
         Assert.Contains(" install [<MACHINE>...] [options]", Help("patch --help"), StringComparison.Ordinal);
+
+        static string[][] ListSections(string option) =>
+            [.. Help(option).Split("\n\n").Select(section => section.Split('\n')).SkipWhile(lines => lines[0] is not "Everyday:")
+                .SkipLast(1)];
 
         static IEnumerable<string> Names(string[] lines) => lines.Skip(1).Select(line => line.Split(' ')[2]).Where(name => name is not "");
 

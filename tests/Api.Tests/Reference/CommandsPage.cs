@@ -7,6 +7,10 @@ namespace NannyOrleans.Api.Tests.Reference;
 /// <summary>The commands of nannyctl and nannyagent, from the help that they print.</summary>
 internal static partial class CommandsPage
 {
+    // Links to the manual of a release use these first names.
+    private static readonly Dictionary<string, string> ReleasedNames =
+        new() { ["node"] = "host", ["user"] = "people", ["alerts"] = "alert" };
+
     public static async Task<Page> Write()
     {
         var page = new Page("Commands", "all commands and options of `nannyctl` and `nannyagent`", "their help");
@@ -30,12 +34,17 @@ internal static partial class CommandsPage
         foreach (var command in commands)
         {
             var isProgram = command == commands[0];
+            if (command.Name.Split(' ') is ["nannyctl", var name, .. var rest] && ReleasedNames.TryGetValue(name, out var released))
+            {
+                page.Paragraph($"<!-- anchor: {string.Join('-', ["nannyctl", released, .. rest])} -->");
+            }
+
             page.Heading(isProgram ? 2 : 3, command.Name);
             page.Paragraph(Page.Escape(string.Join(' ', command.Sections["Description"])));
             page.Block(command.Sections["Usage"].Single());
             if (isProgram)
             {
-                page.Paragraph("The options here apply to all commands, except `--version`.");
+                page.Paragraph("The options here apply to all commands, except `--version` and `--help-all`.");
             }
 
             var rows = command.Sections["Arguments"].Concat(command.Sections["Options"]).Select(Row);

@@ -146,7 +146,7 @@ public sealed class SetupTests(OwnFleet own) : IClassFixture<OwnFleet>, IAsyncLi
         await fleet.Ctl("coverage", "accept", "hold-blacklisted", "isolate", "--yes");
         Assert.Contains("\"hold_blacklisted\":true,\"isolate\":true", await Export("protections"));
         Assert.DoesNotMatch("remove_bad_kernels|debian_security", await Export("schedules"));
-        await fleet.Ctl("coverage", "accept", "remove-bad-kernels", "node-security", "--yes");
+        await fleet.Ctl("coverage", "accept", "remove-bad-kernels", "node-security", "reboot-guests", "--yes");
         Assert.Matches("remove_bad_kernels.*debian_security", await Export("schedules"));
         Assert.DoesNotContain("accept_newer_versions", await Export("schedules"));
         Assert.Equal(["vm", "application"], await ListOffers());

@@ -53,6 +53,9 @@ internal sealed class Tab : IAsyncDisposable
         await IsLive();
     }
 
+    /// <summary>Opens the fold with this title.</summary>
+    public Task Unfold(string title) => Page.Locator($"details.fold:not([open]) > summary:has(> b:text-is('{title}'))").ClickAsync();
+
     /// <summary>Waits until the page is live.</summary>
     public Task IsLive() => Page.WaitForSelectorAsync(Chromium.Live, new() { State = WaitForSelectorState.Attached });
 

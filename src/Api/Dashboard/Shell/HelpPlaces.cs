@@ -45,6 +45,7 @@ internal static class HelpPlaces
         ["machines"] = Machine,
         ["mutes"] = Limits,
         ["nodes"] = "/help/hosts",
+        ["history"] = "/help/updates#see-the-update-history",
         ["not-found"] = "/help",
         ["notifications"] = "/help/alerts#send-notifications-by-email-or-chat",
         ["operations"] = "/help/updates#watch-or-cancel-a-task",
