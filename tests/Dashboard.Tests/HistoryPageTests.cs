@@ -11,10 +11,12 @@ namespace NannyOrleans.Dashboard.Tests;
 
 public sealed class HistoryPageTests
 {
+    private static readonly Look[] Looks = [Look.Phone, Look.DarkPhone, Look.Dark, Look.Light];
+
     [Fact]
     public async Task An_earlier_update_is_undone_in_three_clicks_from_an_Overview_on_which_a_repair_needs_no_attention()
     {
-        await using var staged = await StagedServer.Start();
+        await using var staged = await StagedServer.Start(searchesAlerts: true);
         var (tab, page) = (staged.Tab, staged.Tab.Page);
         await staged.Fleet.AddCluster("home", new StagedHost("pve1", new StagedGuest("shop")) { MoreCapabilities = [Capability.Reverts] });
         await staged.Fleet.Send("PUT", "/api/protections/default", """{"method":"snapshot","revert":true}""");
@@ -25,13 +27,16 @@ public sealed class HistoryPageTests
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "for your information" })).ToContainTextAsync("Update reverted");
         await tab.Visit("/history?package=grafana");
         await Expect(page.Locator(".history > li")).ToContainTextAsync(["grafana 12.3.0 failed, so it was reverted to 12.2.1"]);
-        await DashboardPageTests.Inspect(tab, "history", Look.Light);
+        await DashboardPageTests.Inspect(tab, "history", Looks);
         await tab.Visit("/");
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Needs attention" })).ToContainTextAsync("Nothing needs attention");
 
         await page.GetByRole(AriaRole.Link, new() { Name = "shop" }).First.ClickAsync();
+        await Expect(page.Locator(".history > li")).ToHaveCountAsync(2);
+        await DashboardPageTests.Inspect(tab, "machine-history", Looks);
+        Assert.True(await page.EvaluateAsync<bool>("document.documentElement.scrollHeight <= innerHeight"), "The page needs scrolling.");
         await page.GetByRole(AriaRole.Button, new() { Name = "Undo: Updated openssl from 3.5.4-1 to 3.5.5-1" }).ClickAsync();
-        await DashboardPageTests.Inspect(tab, "undo", Look.Light);
+        await DashboardPageTests.Inspect(tab, "undo", Looks);
         await page.GetByRole(AriaRole.Button, new() { Name = "Revert", Exact = true }).ClickAsync();
 
         var revert = (await staged.Fleet["pve1"].NextPatch()).Revert!;

@@ -70,6 +70,13 @@ internal static class HistoryEndpoints
     private static HistoryEntry Describe(OperationRecord task, Target? machine, string? search)
     {
         var entry = HistoryWords.Describe(task, search);
+
+        // The guest that this one was restored from is only a spare now.
+        if (machine?.Guest is not null && task.Vmid is not null && task.Target != machine.Id)
+        {
+            return entry with { IsUpdate = false };
+        }
+
         return machine is { IsHost: false } && task.IsOfHost ? entry with { Text = $"Node {task.Name}: {entry.Text}" } : entry;
     }
 

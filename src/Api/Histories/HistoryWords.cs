@@ -52,12 +52,19 @@ internal static class HistoryWords
 
     private static (string Kind, string Text) DescribeResult(OperationRecord task, HistoryPackage[] installed)
     {
-        if (JobCode.IsRepair(task.Failure?.Code) && !RollbackText.IsCleared(task.Failure!.Message))
+        if (JobCode.IsRepair(task.Failure?.Code))
         {
-            return ("repaired", DescribeRepair(task));
+            var hasHelped = !RollbackText.IsCleared(task.Failure!.Message) && task.Evidence?.StillFailing is not [_, ..];
+            return hasHelped ? ("repaired", DescribeRepair(task)) : ("failed", $"{DescribeRepair(task)}, but that did not help");
         }
 
-        if (task.Failure is not null && task.Status is not OperationStatus.Cancelled && !task.HasOnlyLeftOpen)
+        if (task.HasOnlyLeftOpen && installed is [])
+        {
+            return ("failed", "Security updates could not be installed");
+        }
+
+        var hasOnlyStopped = (task.Status is OperationStatus.Cancelled && installed is not []) || task.HasOnlyLeftOpen;
+        if (task.Failure is not null && !hasOnlyStopped)
         {
             var names = HistoryTasks.ListNames(task).ToArray();
             var isOfPackages = task.Work is WorkKind.Install && names is not [];

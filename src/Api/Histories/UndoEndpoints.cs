@@ -82,7 +82,8 @@ internal static class UndoEndpoints
 
     private static UndoWay DescribeRevert(OperationRecord update, Outcome<RevertOption> found, Target machine)
     {
-        if ((found.Refusal ?? RefuseIfWatchOnly(machine)) is { } obstacle)
+        var replaced = machine.Guest is null ? null : GuestMachine.Replaced(machine.Guest);
+        if ((replaced ?? found.Refusal ?? RefuseIfWatchOnly(machine)) is { } obstacle)
         {
             return new("revert", obstacle.Message);
         }

@@ -131,7 +131,8 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
 
     /// <summary>True when its end means that something works again.</summary>
     [JsonIgnore]
-    public bool EndsWithRecovery => IsOutage || JobCode.IsUnhealthy(Code) || AlertKind.Of(Kind).IsOutage;
+    public bool EndsWithRecovery =>
+        IsOutage || JobCode.IsUnhealthy(Code) || AlertKind.Of(Kind).IsOutage || (Kind is "ceph" && Announced is AlertLevel.Error);
 
     /// <summary>What to do about it.</summary>
     public string Cure => StoredAlerts.AddFields(this) switch

@@ -35,6 +35,10 @@ public sealed record FailedTask(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WasWatched { get; init; }
 
+    /// <summary>True when a schedule has started it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOfSchedule { get; init; }
+
     /// <summary>The failure of an ended operation; null when it is no reason for an alert.</summary>
     public static FailedTask? Of(OperationRecord ended, DateTimeOffset now)
     {
@@ -94,6 +98,7 @@ public sealed record FailedTask(
         var failedAt = ended.ReportedAt ?? now;
         return new(ended.Id.Value, ended.Cluster, ended.Target, source, failure.Code, failure.Message, failedAt)
         {
+            IsOfSchedule = ended.Origin is OperationOrigin.Schedule || ended.ScheduleName is not null,
             WasWatched = ended.Origin is OperationOrigin.Person && failedAt - (ended.RequestedAt ?? ended.CreatedAt) <= LongestWatch,
             Undone = JobCode.IsUndone(failure.Code) ? VersionsOf(ended) : null,
         };

@@ -48,6 +48,9 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     /// <summary>The watched updates whose automatic repair is running or waiting.</summary>
     public IReadOnlyList<JobId> ComingRepairs { get; init; } = [];
 
+    /// <summary>The open alerts that are muted. They can't stand for another alert.</summary>
+    public IReadOnlyList<Alert> Muted { get; init; } = [];
+
     /// <summary>The machines by id.</summary>
     public IReadOnlyDictionary<string, RosterMachine> Machines =>
         field ??= roster.Machines.DistinctBy(machine => machine.Id).ToDictionary(machine => machine.Id);
@@ -71,7 +74,8 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     public IEnumerable<Alert> OfState(bool isRestarting)
     {
         var alerts = new List<Alert>();
-        var hasOfflineNode = cluster.Nodes.Any(node => node.Status is NodeStatus.Offline);
+        var hasOfflineNode = cluster.Nodes.Any(node => node.Status is NodeStatus.Offline)
+            && Muted.All(alert => alert.Kind is not "node-offline");
         foreach (var problem in ClusterAlert.Of(cluster.Overview, cluster.Nodes))
         {
             if (!AlertKind.All.ContainsKey(problem.Code) || (cluster.Id.IsMachine && problem.Node is null))
@@ -306,12 +310,18 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
             Subjects = task.Undone,
             StillFails = task.StillFails,
         };
-        return alert with { Quiet = QuietAlerts.FindReason(task, alert.IsOutage, IsDown(task.Machine)) };
+        return alert with { Quiet = QuietAlerts.FindReason(task, alert.IsOutage, IsReportedDown(task.Machine)) };
     }
 
     /// <summary>The open alerts of undone updates that still last. They are found again so that their texts follow their holds.</summary>
     public IEnumerable<Alert> StillUndone(IEnumerable<Alert> open) =>
         open.Where(alert => alert is { Kind: AlertKind.PatchFailed, Code: JobCode.RolledBack or JobCode.Reverted } && CannotResolve(alert));
+
+    /// <summary>The open alerts of failed updates that can no longer be quiet. No search would find their tasks again.</summary>
+    public IEnumerable<Alert> NoLongerQuiet(IEnumerable<Alert> open, DateTimeOffset now) => open
+        .Where(alert => alert is { Kind: AlertKind.PatchFailed, Quiet: not null } && !IsPartial && CannotResolve(alert))
+        .Where(alert => QuietAlerts.HasOutlasted(alert, IsReportedDown(alert.Machine!), now))
+        .Select(alert => alert with { Quiet = null });
 
     /// <summary>A campaign that is paused, and began a week ago; null for another. Its cluster can have no other meanwhile.</summary>
     public Alert? OfPaused(CampaignState campaign, DateTimeOffset now)
@@ -370,12 +380,13 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
         return On(held.Node, alert) with { AfterMinutes = 1, Page = $"/campaigns/{cluster.Id}/{campaign.Id}" };
     }
 
-    private bool IsDown(string machine) => Machines.GetValueOrDefault(machine) is { IsIgnored: false }
+    private bool IsReportedDown(string machine) => Machines.GetValueOrDefault(machine) is { IsIgnored: false }
+        && !Muted.Any(alert => alert.Machine == machine && JobCode.IsDown(alert.Code))
         && Ledgers.GetValueOrDefault(machine)?.All.Any(summary => summary.Watch is { IsWorse: true, IsStillServing: false }) is true;
 
     // Of guests that depend on each other, none is the cause, so each keeps its own notification.
     private bool HasDownProvider(string machine) => FindGuest(machine) is { } guest && Graph.WalkProviders(guest.Vmid)
-        .Any(provider => IsDown(provider.Id) && Graph.WalkProviders(provider.Vmid).All(other => other.Vmid != guest.Vmid));
+        .Any(provider => IsReportedDown(provider.Id) && Graph.WalkProviders(provider.Vmid).All(other => other.Vmid != guest.Vmid));
 
     private GuestView? FindGuest(string machine) => Graph.Guests.Values.FirstOrDefault(guest => guest.Id == machine);
 

@@ -12,6 +12,9 @@ internal static class QuietAlerts
     // A second failure in the same night says nothing new about a mirror.
     private static readonly TimeSpan SameNight = TimeSpan.FromHours(12);
 
+    // By then, a weekly schedule has tried again.
+    private static readonly TimeSpan LongestRetry = TimeSpan.FromDays(8);
+
     /// <summary>Finds the reason for a failed task; null when the owner has to act.</summary>
     /// <param name="task">The failure.</param>
     /// <param name="isOutage">True when the failure itself may have left something down.</param>
@@ -28,9 +31,7 @@ internal static class QuietAlerts
             return QuietReason.Repaired;
         }
 
-        // The user asks for these two because something is wrong already, and waits for the result.
-        var isOwnRepair = task.Code is JobCode.RollbackFailed or "revert-failed";
-        if (task.WasWatched && (!isOutage || isOwnRepair))
+        if (task.WasWatched && (!isOutage || isDownAlready))
         {
             return QuietReason.Watched;
         }
@@ -41,8 +42,16 @@ internal static class QuietAlerts
         }
 
         // Other tasks are events, which have no second failure that would end the wait.
-        return task.Source is not null && FailureAdvice.Passes(task.Code) ? QuietReason.WillRetry : null;
+        return task is { IsOfSchedule: true, Source: not null } && FailureAdvice.Passes(task.Code) ? QuietReason.WillRetry : null;
     }
+
+    /// <summary>True for the open alert of a failed update whose reason to be quiet has ended without another failure.</summary>
+    public static bool HasOutlasted(Alert failure, bool isDown, DateTimeOffset now) => failure.Quiet switch
+    {
+        QuietReason.SameOutage => !isDown && !JobCode.IsUnhealthy(failure.Code),
+        QuietReason.WillRetry => now - failure.BeganAt > LongestRetry,
+        _ => false,
+    };
 
     /// <summary>True for a warning that every cluster has while one of its nodes is offline.</summary>
     public static bool FollowsFromOfflineNode(ClusterAlert problem) =>

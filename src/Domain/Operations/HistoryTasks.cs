@@ -30,9 +30,7 @@ public static class HistoryTasks
             return false;
         }
 
-        var hasChanged = ListNames(task).Any() || task.Findings?.ServicesRestarted is [_, ..] || task.Evidence?.Repair?.Restarted is [_, ..]
-            || task is { Work: WorkKind.Restart or WorkKind.Rollback or WorkKind.ReleaseUpgrade, Status: OperationStatus.Succeeded };
-        return hasChanged || (task is { Failure: { } failure, Status: not OperationStatus.Cancelled } && !IsSkip(failure.Code));
+        return HasChanged(task) || (task is { Failure: { } failure, Status: not OperationStatus.Cancelled } && !IsSkip(failure.Code));
     }
 
     /// <summary>Lists the packages, images and applications that a task has changed, or has failed on.</summary>
@@ -46,6 +44,20 @@ public static class HistoryTasks
             .. (task.Undoes ?? []).SelectMany(update => update.Items).Select(item => item.Name),
         ];
         return names.OfType<string>().Distinct();
+    }
+
+    private static bool HasChanged(OperationRecord task)
+    {
+        var hasSucceeded = task.Status is OperationStatus.Succeeded;
+
+        // A rollback names its packages from the moment that it is queued.
+        if (task.Work is WorkKind.Restart or WorkKind.Rollback)
+        {
+            return hasSucceeded;
+        }
+
+        var hasRestarted = task.Findings?.ServicesRestarted is [_, ..] || task.Evidence?.Repair?.Restarted is [_, ..];
+        return hasRestarted || ListNames(task).Any() || (hasSucceeded && task.Work is WorkKind.ReleaseUpgrade);
     }
 
     private static bool IsSkip(string code) => code is UpdatePolicies.RefusalCode or "too-new"

@@ -103,7 +103,12 @@ internal sealed partial class ClusterWatchGrain(
         var exploited = await SearchHoles(recorder, WatchedFindings.Of(cluster, roster), isPartial, search.Now);
         var isRecording = !recording.IsCompleted;
         var repairs = await ListComingRepairs(cluster, search.Now);
-        var alerts = new FleetAlerts(cluster, roster, search.Limits) { IsPartial = isPartial, ComingRepairs = repairs };
+        var alerts = new FleetAlerts(cluster, roster, search.Limits)
+        {
+            IsPartial = isPartial,
+            ComingRepairs = repairs,
+            Muted = [.. search.Open.Where(alert => alert.Muted is not null)],
+        };
         var failures = search.Failures.Select(alerts.OfFailure).Concat(alerts.StillUndone(search.Open));
         var isRestarting = search.Campaigns
             .Any(campaign => campaign.Status is CampaignStatus.Running || HandOver.NodeOf(campaign) is not null);
@@ -120,6 +125,7 @@ internal sealed partial class ClusterWatchGrain(
             .. alerts.OfWorse(),
             .. alerts.OfNextBoots(search.Holds, search.Groups.Rules, search.Campaigns, search.Now),
             .. failures.Select(alert => UndoneAlerts.WithHolds(alert, search.Holds, search.Now)),
+            .. alerts.NoLongerQuiet(search.Open, search.Now),
             .. alerts.OfUpdatesAndVerdicts(pending, await ReadCures(id, alerts, search), search.Open, search.Now),
             .. alerts.OfHeldFixes(ofUndone.SelectMany(updates => updates), search.Now),
             .. alerts.OfExploited(exploited, search.Open),

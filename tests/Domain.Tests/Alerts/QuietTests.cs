@@ -35,8 +35,7 @@ public sealed class QuietTests
     [InlineData("repository-unreachable", false, "", "Error Resolved")]
     [InlineData("no-space", false, "Error", "Error Resolved")]
     [InlineData("no-space", true, "", "Error Resolved")]
-    [InlineData(JobCode.RollbackFailed, true, "", "Error Resolved")]
-    [InlineData(JobCode.RollbackFailed, false, "Error Resolved", "Error Resolved")]
+    [InlineData(JobCode.RollbackFailed, true, "Error Resolved", "Error Resolved")] // it may have left a healthy guest stopped
     [InlineData(JobCode.ServiceFailed, true, "Error Resolved", "Error Resolved")] // an outage lasts longer than the user watches
     [InlineData(JobCode.ProbeFailed, true, "Error Resolved", "Error Resolved")]
     public void Outages_and_decisions_are_sent_and_only_outages_are_resolved(string code, bool isWatched, string quiet, string stored)
@@ -183,6 +182,22 @@ public sealed class QuietTests
         Assert.Equal([false, true], rules.Select(rule => rule.Matches(alert)));
         Assert.True((rules[0] with { Kinds = ["task-failed"] }).Matches(alert));
         Assert.False(alert.IsInformation);
+        Assert.True(new FleetAlerts(view, RosterOf(view), new()).OfFailure(task with { WasWatched = true }).IsInformation);
+        Alert[] muted = [.. new FleetAlerts(view, RosterOf(view), new()).OfWorse()];
+        Assert.Null(new FleetAlerts(view, RosterOf(view), new()) { Muted = muted }.OfFailure(task).Quiet);
+    }
+
+    [Theory]
+    [InlineData(QuietReason.SameOutage, 0, true)] // the machine is up again
+    [InlineData(QuietReason.WillRetry, 7, false)]
+    [InlineData(QuietReason.WillRetry, 9, true)] // nothing has tried again
+    [InlineData(QuietReason.Repaired, 9, false)]
+    public void A_failure_that_outlasts_its_reason_is_no_longer_quiet(QuietReason reason, int days, bool isFound)
+    {
+        var view = With(Checked);
+        var open = Fail("lock-timeout") with { Quiet = reason, BeganAt = Noon, FailedAt = Noon.AddMinutes(1) };
+
+        Assert.Equal(isFound, new FleetAlerts(view, RosterOf(view), new()).NoLongerQuiet([open], Noon.AddDays(days)).Any());
     }
 
     private static string Describe(Delivery delivery) =>
@@ -191,7 +206,11 @@ public sealed class QuietTests
     private static Alert Fail(string code, bool isWatched = false)
     {
         var view = With(Checked);
-        var task = new FailedTask(Id(1).Value, Cluster, Web, SourceName.Packages, code, "Why.", Noon) { WasWatched = isWatched };
+        var task = new FailedTask(Id(1).Value, Cluster, Web, SourceName.Packages, code, "Why.", Noon)
+        {
+            WasWatched = isWatched,
+            IsOfSchedule = !isWatched,
+        };
         return new FleetAlerts(view, RosterOf(view), new()).OfFailure(task);
     }
 

@@ -26,6 +26,15 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public void A_cancelled_rollback_has_undone_nothing() => Assert.False(HistoryTasks.IsListed(Operation() with
+    {
+        Work = WorkKind.Rollback,
+        Status = OperationStatus.Cancelled,
+        CompletedAt = Noon,
+        Undoes = [new(Id(2), SourceName.Packages, [new("shop", "2")])],
+    }));
+
+    [Fact]
     public void A_guest_has_the_past_of_those_it_was_restored_from_even_if_a_number_came_back()
     {
         OperationRecord[] restores = [Restore(from: 100, to: 101, day: 1), Restore(from: 101, to: 100, day: 2), Restore(200, 201, day: 3)];
