@@ -14,7 +14,7 @@ public sealed class HistoryPageTests
     private static readonly Look[] Looks = [Look.Phone, Look.DarkPhone, Look.Dark, Look.Light];
 
     [Fact]
-    public async Task An_earlier_update_is_undone_in_three_clicks_from_an_Overview_on_which_a_repair_needs_no_attention()
+    public async Task An_earlier_update_is_undone_in_three_clicks_from_the_Overview_and_a_repair_needs_no_attention()
     {
         await using var staged = await StagedServer.Start(searchesAlerts: true);
         var (tab, page) = (staged.Tab, staged.Tab.Page);
@@ -25,13 +25,13 @@ public sealed class HistoryPageTests
 
         await tab.Visit("/alerts");
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "for your information" })).ToContainTextAsync("Update reverted");
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Needs attention" })).ToContainTextAsync("Nothing needs attention");
         await tab.Visit("/history?package=grafana");
         await Expect(page.Locator(".history > li")).ToContainTextAsync(["grafana 12.3.0 failed, so it was reverted to 12.2.1"]);
         await DashboardPageTests.Inspect(tab, "history", Looks);
         await tab.Visit("/");
-        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Needs attention" })).ToContainTextAsync("Nothing needs attention");
 
-        await page.GetByRole(AriaRole.Link, new() { Name = "shop" }).First.ClickAsync();
+        await page.GetByRole(AriaRole.Region, new() { Name = "Fleet" }).GetByRole(AriaRole.Link, new() { Name = "shop" }).ClickAsync();
         await Expect(page.Locator(".history > li")).ToHaveCountAsync(2);
         await DashboardPageTests.Inspect(tab, "machine-history", Looks);
         Assert.True(await page.EvaluateAsync<bool>("document.documentElement.scrollHeight <= innerHeight"), "The page needs scrolling.");
