@@ -176,7 +176,9 @@ internal static class HistoryWords
             return task.Warning?.Split(". ", 2)[0].TrimEnd('.');
         }
 
-        var first = FailureAdvice.WithoutScriptCure(failure.Message).Split(". ", 2)[0].TrimEnd('.');
+        // A refused revert begins with "Nothing was reverted".
+        var sentences = FailureAdvice.WithoutScriptCure(failure.Message).Split(". ");
+        var first = string.Join(". ", sentences.Take(failure.Code is JobCode.NotRevertible ? 2 : 1)).TrimEnd('.');
         return RollbackText.FindCause(first) ?? first.Replace("Update reverted: ", string.Empty, StringComparison.Ordinal);
     }
 

@@ -42,7 +42,7 @@ internal static class UndoEndpoints
         var changes = (await grains.GetGrain<IOperationsGrain>(0).ListHistory(query)).Operations;
         var named = update?.Trim() ?? string.Empty;
         var updates = changes.Where(task => task.Id.Value.StartsWith(named, StringComparison.OrdinalIgnoreCase))
-            .Where(task => HistoryWords.Describe(task).IsUpdate).Take(named is "" ? 1 : 2).ToArray();
+            .Where(IsOrWasUpdate).Take(named is "" ? 1 : 2).ToArray();
         if (updates is not [var chosen])
         {
             var cause = named is "" ? "This machine has no update to undo." : "update: It must name one update in this machine's History.";
@@ -80,6 +80,10 @@ internal static class UndoEndpoints
         return TypedResults.Ok(new UndoView(entry.Id, entry.At, text, ways));
     }
 
+    // Passing over an update that was repaired would offer the good one before it.
+    private static bool IsOrWasUpdate(OperationRecord task) =>
+        HistoryWords.Describe(task).IsUpdate || (task.Work is not WorkKind.Revert && JobCode.IsRepair(task.Failure?.Code));
+
     private static UndoWay DescribeRevert(OperationRecord update, Outcome<RevertOption> found, Target machine)
     {
         var replaced = machine.Guest is null ? null : GuestMachine.Replaced(machine.Guest);
@@ -96,6 +100,11 @@ internal static class UndoEndpoints
         if (installed.Except(revert.Packages.Select(package => package.Name)).ToArray() is [_, ..] staying)
         {
             effect += $" These stay, because they are new, have changed since or were not saved: {Wording.FirstOf(staying, MostNamed)}.";
+        }
+
+        if (update.Evidence?.Repair?.Obstacle is { } refusal)
+        {
+            effect += $" The automatic repair did not revert it: {refusal}";
         }
 
         return new("revert", null) { Effect = effect, Revert = revert };

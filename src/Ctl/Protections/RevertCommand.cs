@@ -5,6 +5,7 @@ using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Ctl.Listings;
 using NannyOrleans.Ctl.Schedules;
 using NannyOrleans.Ctl.Tasks;
+using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Readers;
 
 namespace NannyOrleans.Ctl.Protections;
@@ -121,7 +122,8 @@ internal static class RevertCommand
     }
 
     /// <summary>Asks for consent, reverts and waits for the result.</summary>
-    internal static async Task<string> Revert(Invocation call, string name, RevertibleUpdateView update, string[] packages, bool isForced)
+    internal static async Task<string> Revert(
+        Invocation call, string name, RevertibleUpdateView update, string[] packages, bool isForced, string? ifRefused = null)
     {
         var path = $"api/agents/{Uri.EscapeDataString(name)}";
         var chosen = update.Packages.Where(package => packages is [] ? package.Risk is null : packages.Contains(package.Name)).ToArray();
@@ -150,7 +152,8 @@ internal static class RevertCommand
             $"Reverting on {name}", () => TaskSeen.Read(call.Server, "operations", [started], call.Cancellation), call.Cancellation);
         if (!tasks[0].IsGood)
         {
-            throw new CtlFailure($"{name}: {tasks[0].Trouble}");
+            var advice = tasks[0].Why is JobCode.NotRevertible ? ifRefused : null;
+            throw new CtlFailure($"{name}: {tasks[0].Trouble}\n{advice}".TrimEnd());
         }
 
         string[] reverted = [.. (tasks[0].View.Evidence?.Repair?.Reverted ?? []).Select(package => package.Name)];

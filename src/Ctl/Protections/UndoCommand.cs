@@ -63,6 +63,13 @@ internal static class UndoCommand
         return null;
     }
 
+    private static string AdviseAfterRefusal(string name, UndoView undo)
+    {
+        var others = undo.Ways.Where(way => way is { Obstacle: null, Revert: null })
+            .Select(way => $"For a {way.Method} instead: nannyctl undo {name} {undo.Update} --method {way.Method}");
+        return string.Join('\n', others.Prepend($"To force it: nannyctl revert {name} --update {undo.Update} --force"));
+    }
+
     private static async Task<string> Undo(Invocation call, string name, UndoView undo)
     {
         await Console.Error.WriteLineAsync(Safe.Line(Describe(undo)));
@@ -81,7 +88,7 @@ internal static class UndoCommand
         if (chosen.Revert is { } revert)
         {
             await Console.Error.WriteLineAsync(Safe.Line(chosen.Effect!));
-            return await RevertCommand.Revert(call, name, revert, packages: [], isForced: false);
+            return await RevertCommand.Revert(call, name, revert, packages: [], isForced: false, AdviseAfterRefusal(name, undo));
         }
 
         // A script that was written for a revert must not lose data because the saved versions have expired.

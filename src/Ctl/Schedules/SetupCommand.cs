@@ -16,7 +16,7 @@ internal static class SetupCommand
         fields.Text("--when", "The guests' weekly update, such as 'Sunday 03:00'. The other times follow from it.",
             "WHEN", nameof(SetupRequest.When));
         fields.Flag("--reboot-guests",
-            "Reboot guests after the weekly update when needed, as a new setup does by default. To turn it off: --reboot-guests false.",
+            "Reboot guests after the weekly update when needed, as a new setup does by default. To leave it out: --reboot-guests false.",
             true, nameof(SetupRequest.RebootGuests));
         fields.Flag("--no-nightly-security", "Install security updates only with the weekly update.",
             false, nameof(SetupRequest.NightlySecurity));

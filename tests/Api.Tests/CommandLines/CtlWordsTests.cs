@@ -24,12 +24,12 @@ public sealed class CtlWordsTests
     private static readonly RootCommand Root = CommandLine.Build();
 
     [Fact]
-    public void The_short_help_has_twelve_commands_and_the_long_one_has_each_under_one_name()
+    public void The_short_help_has_the_everyday_commands_and_the_long_one_has_each_under_one_name()
     {
         var sections = ListSections("--help-all");
         Assert.Equal(["Everyday:", "Machines:", "Security:", "Automation:", "Administration:"], sections.Select(lines => lines[0]));
         Assert.Equal(
-            "login status machines updates install history undo hold restart rolling-update schedule alerts",
+            "login setup status machines updates install history undo hold restart rolling-update schedule alerts",
             string.Join(' ', Names(Assert.Single(ListSections("--help")))));
         Assert.Equal(Root.Subcommands.Select(command => command.Name).Order(), sections.SelectMany(Names).Order());
 

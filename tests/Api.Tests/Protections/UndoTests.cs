@@ -51,6 +51,7 @@ public sealed class UndoTests(OwnFleet own) : IClassFixture<OwnFleet>
             ],
             unsaved["ways"]!.AsArray().Select(way => $"{way!["obstacle"]}"));
 
+        Assert.Equal($"{history[0]!["id"]}", $"{(await Read("agents/web/undo"))["update"]}");
         var sunday = $"{history[1]!["id"]}";
         Assert.Contains("No data is lost", await fleet.Ctl("undo", "web", sunday[..^2], "--yes"));
         Assert.Equal(sunday, Assert.Single(reverts).Revert!.Update.Value);
