@@ -34,7 +34,8 @@ public sealed class HistoryPageTests
         await page.GetByRole(AriaRole.Region, new() { Name = "Fleet" }).GetByRole(AriaRole.Link, new() { Name = "shop" }).ClickAsync();
         await Expect(page.Locator(".history > li")).ToHaveCountAsync(2);
         await DashboardPageTests.Inspect(tab, "machine-history", Looks);
-        Assert.True(await page.EvaluateAsync<bool>("document.documentElement.scrollHeight <= innerHeight"), "The page needs scrolling.");
+        await tab.Become(Look.Light);
+        Assert.InRange(await page.EvaluateAsync<int>("document.documentElement.scrollHeight"), 1, Look.Light.Height);
         await page.GetByRole(AriaRole.Button, new() { Name = "Undo: Updated openssl from 3.5.4-1 to 3.5.5-1" }).ClickAsync();
         await DashboardPageTests.Inspect(tab, "undo", Looks);
         await page.GetByRole(AriaRole.Button, new() { Name = "Revert", Exact = true }).ClickAsync();

@@ -22,12 +22,10 @@ internal sealed class ChangeIndexing(IDbContextFactory<HistoryDb> databases, His
 
     protected override TimeSpan Period => TimeSpan.FromHours(6);
 
-    /// <summary>Reads the tasks that have ended since the last time.</summary>
-    public async Task CatchUp(CancellationToken cancellationToken)
+    /// <summary>Reads the tasks that have ended since a time, in Unix milliseconds.</summary>
+    public async Task CatchUp(long at, CancellationToken cancellationToken)
     {
         await using var database = await databases.CreateDbContextAsync(cancellationToken);
-        var at = await database.Database.SqlQueryRaw<long>("""SELECT "At" AS "Value" FROM "changes_read" """)
-            .SingleAsync(cancellationToken);
         var lastId = string.Empty;
         var settled = (Clock.GetUtcNow() - Overlap).ToUnixTimeMilliseconds();
         while (true)
@@ -47,7 +45,12 @@ internal sealed class ChangeIndexing(IDbContextFactory<HistoryDb> databases, His
         }
     }
 
-    protected override Task Pass(CancellationToken stopping) => CatchUp(stopping);
+    protected override async Task Pass(CancellationToken stopping)
+    {
+        await using var database = await databases.CreateDbContextAsync(stopping);
+        var readUntil = database.Database.SqlQueryRaw<long>("""SELECT "At" AS "Value" FROM "changes_read" """);
+        await CatchUp(await readUntil.SingleAsync(stopping), stopping);
+    }
 
     private Task Store(OperationRecord[] tasks, long readUntil) => writes.Write(async database =>
     {

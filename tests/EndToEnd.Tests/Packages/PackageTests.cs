@@ -131,7 +131,7 @@ public sealed partial class PackageTests(Releases releases) : IClassFixture<Rele
         await Until("nannyctl updates", "lab-tls");
         Note($"From nothing to the first pending updates: {clock.Elapsed.TotalSeconds:F0} s");
         Assert.Contains("Already registered", await machine.Succeed(installLine));
-        await machine.Succeed("zcat /usr/share/man/man1/nannyctl.1.gz | grep -q 'NANNYCTL HOST UPGRADE'");
+        await machine.Succeed("zcat /usr/share/man/man1/nannyctl.1.gz | grep -q 'NANNYCTL NODE UPGRADE'");
     }
 
     // The lab's hosts have no sshd. This ssh takes the script, and starts an agent for the host that is named.

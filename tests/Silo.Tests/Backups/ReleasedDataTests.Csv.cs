@@ -11,7 +11,7 @@ public sealed partial class ReleasedDataTests
     private static readonly string[] WithoutList =
     [
         "nannyctl probe", "nannyctl accept", "nannyctl advisories download", "nannyctl coverage", "nannyctl coverage show",
-        "nannyctl report",
+        "nannyctl report", "nannyctl undo",
     ];
 
     [Fact]

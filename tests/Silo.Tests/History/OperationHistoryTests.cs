@@ -41,8 +41,8 @@ public abstract class OperationHistoryTests(TestSilo shared)
 
         var databases = shared.Silo.Services.GetRequiredService<IDbContextFactory<HistoryDb>>();
         await using var database = await databases.CreateDbContextAsync();
-        await database.Database.ExecuteSqlRawAsync("""DELETE FROM "changes"; UPDATE "changes_read" SET "At" = 0""");
-        await ActivatorUtilities.CreateInstance<ChangeIndexing>(shared.Silo.Services).CatchUp(CancellationToken.None);
+        await database.Database.ExecuteSqlRawAsync("DELETE FROM \"changes\"");
+        await ActivatorUtilities.CreateInstance<ChangeIndexing>(shared.Silo.Services).CatchUp(0, CancellationToken.None);
 
         HistoryQuery own = new(2) { Parts = [new(tasks[0].Target) { Until = at }] };
         Assert.Equal([3, 2], await List(own));
