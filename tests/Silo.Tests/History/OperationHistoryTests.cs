@@ -32,17 +32,20 @@ public abstract class OperationHistoryTests(TestSilo shared)
     [Fact]
     public async Task History_pages_and_searches_changes_including_those_of_an_earlier_release_until_they_are_pruned()
     {
-        var at = TimeProvider.System.GetUtcNow().AddDays(-390); // not yet pruned by the silo itself
+        await using var tables = await shared.NewHistory(); // this test empties and prunes them
+        using var writes = tables.Writes();
+        var history = new OperationHistory(tables, writes, TimeProvider.System);
+        var at = ended.CreatedAt;
         OperationRecord[] tasks = [Update(1, "LibSSL3"), Update(2, "curl"), Update(3, "100%_a"), Update(4)];
         foreach (var task in tasks)
         {
-            await History.Add(task, new(string.Empty, string.Empty), Reporter);
+            await history.Add(task, new(string.Empty, string.Empty), Reporter);
         }
 
-        var databases = shared.Silo.Services.GetRequiredService<IDbContextFactory<HistoryDb>>();
-        await using var database = await databases.CreateDbContextAsync();
-        await database.Database.ExecuteSqlRawAsync("DELETE FROM \"changes\"");
-        await ActivatorUtilities.CreateInstance<ChangeIndexing>(shared.Silo.Services).CatchUp(0, CancellationToken.None);
+        // An earlier release stored its tasks without this index.
+        await tables.Tell("DELETE FROM \"changes\"");
+        using var indexing = new ChangeIndexing(tables, writes, new Passes(TimeProvider.System, NullLogger<Passes>.Instance));
+        await indexing.CatchUp(0, CancellationToken.None);
 
         HistoryQuery own = new(2) { Parts = [new(tasks[0].Target) { Until = at }] };
         Assert.Equal([3, 2], await List(own));
@@ -51,9 +54,8 @@ public abstract class OperationHistoryTests(TestSilo shared)
         Assert.Equal([3], await List(own with { Package = "%" }));
         Assert.Empty(await List(own with { Clusters = ["another"] }));
 
-        var history = shared.Silo.Services.GetRequiredService<OperationHistory>();
         await history.Prune(at.AddDays(1), 100, _ => Task.CompletedTask, CancellationToken.None);
-        Assert.Empty(await ChangeIndex.Find(database, own));
+        Assert.Equal(0, await tables.Count("changes"));
 
         // All end in the same millisecond, as in a batch.
         OperationRecord Update(int number, params string[] packages) => ended with
@@ -77,7 +79,7 @@ public abstract class OperationHistoryTests(TestSilo shared)
         };
 
         async Task<IEnumerable<int>> List(HistoryQuery query) =>
-            (await History.ListChanges(query)).Operations.Select(task => Array.FindIndex(tasks, one => one.Id == task.Id) + 1);
+            (await history.ListChanges(query)).Operations.Select(task => Array.FindIndex(tasks, one => one.Id == task.Id) + 1);
     }
 
     [Fact]
