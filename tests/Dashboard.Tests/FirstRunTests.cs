@@ -47,7 +47,7 @@ public sealed class FirstRunTests
         await tab.Become(Look.Phone);
         await page.EvaluateAsync("() => { window.clicks = 0; document.addEventListener('click', () => window.clicks++, true); }");
         await Click("Set up");
-        await Expect(list).ToContainTextAsync("Hosts wait for your approval each time.");
+        await Expect(list).ToContainTextAsync("Nodes wait for your approval each time.");
         await Click("Turn on selected");
         await Expect(list).ToContainTextAsync("Declined: Update 1 VM.");
         await fleet.AllowCommands("pve1");
@@ -101,9 +101,31 @@ public sealed class FirstRunTests
         await Expect(row).ToHaveCountAsync(0);
         Assert.Contains("\"remove_old_kernels\":true", (await admin.Get("/api/schedules/more")).Body);
         Assert.Equal("1 VM", (await admin.Get("/api/coverage")).Text("found"));
+
+        // The same form stays available, refuses a conflict without losing the input, and pauses everything.
+        await tab.Visit("/schedules");
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Your own schedules" })).ToContainTextAsync("Third Friday");
+        await page.GetByLabel("Reboot on Sundays when needed").UncheckAsync();
+        await page.GetByLabel("Time of the security updates").FillAsync("02:30");
+        await Press("Save");
+        await Expect(page.GetByRole(AriaRole.Alert)).ToContainTextAsync("would overlap with the schedule guests");
+        await DashboardPageTests.Inspect(tab, "automation-conflict", Look.Light, Look.DarkPhone);
+        await page.GetByLabel("Time of the security updates").FillAsync("00:30");
+        await Press("Save");
+        await Expect(page.GetByText("Saved.", new() { Exact = true })).ToBeVisibleAsync();
+        Assert.Contains("daily at 00:30", (await admin.Get("/api/schedules/security")).Body);
+        Assert.Contains("\"enabled\":false", (await admin.Get("/api/schedules/restarts")).Body);
+        await Press("Pause until…");
+        await page.GetByLabel("Last paused day").FillAsync($"{DateTime.UtcNow.AddDays(9):yyyy-MM-dd}");
+        await DashboardPageTests.Inspect(tab, "pause-until", Look.Phone);
+        await Press("Pause");
+        await Expect(page.GetByText("Automatic updates are paused until")).ToBeVisibleAsync();
+        await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Coming up" })).ToContainTextAsync("Skipped.");
         Assert.Empty(tab.Complaints);
 
         Task Click(string name) => list.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
+
+        Task Press(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
 
         async Task Type(string label, string text)
         {
@@ -131,10 +153,10 @@ public sealed class FirstRunTests
         await tab.Visit("/");
         await Expect(page.GetByLabel("Time zone")).ToHaveValueAsync(Chromium.Zone.Id);
 
-        await page.GetByLabel("Weekday").SelectOptionAsync("Saturday");
-        await page.GetByLabel("Time of day").FillAsync("23:30");
+        await page.GetByLabel("Weekday of the weekly update").SelectOptionAsync("Saturday");
+        await page.GetByLabel("Time of the weekly update").FillAsync("23:30");
         await page.GetByLabel("Time zone").FillAsync("UTC");
-        await page.GetByLabel("After the weekly update, reboot guests").CheckAsync();
+        await Expect(page.GetByLabel("Reboot on Sundays when needed")).ToBeCheckedAsync();
         await Button("Set up").ClickAsync();
         await AwaitSchedules("UTC");
 
@@ -160,7 +182,7 @@ public sealed class FirstRunTests
             times => times.SetEquals(
             [
                 $"every Saturday at 23:30 {zone}", $"first Friday at 23:30 {zone}", $"every Sunday at 00:30 {zone}",
-                $"every day at 21:30 {zone}", $"every day at 19:30 {zone}",
+                $"daily at 21:30 {zone}", $"daily at 19:30 {zone}",
             ]),
             $"the schedules in {zone}");
     }

@@ -57,7 +57,7 @@ public sealed class SchedulePageTests(Installation installation)
         Assert.Equal($"{spec}", $"{(await installation.Server.Get("/api/schedules/new"))["spec"]}");
         await Click("Delete…");
         await Click("Delete");
-        await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Pause all" })).ToBeVisibleAsync();
+        await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Pause until…" })).ToBeVisibleAsync();
         await tab.Visit("/");
         await Expect(page.GetByRole(AriaRole.Region, new() { Name = "Scheduled runs" })).ToContainTextAsync("guests: ");
         await installation.Server.Send(HttpMethod.Patch, $"/api/agents/{guest}", JsonNode.Parse("""{"tags":[]}"""));

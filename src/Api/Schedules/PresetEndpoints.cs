@@ -44,7 +44,7 @@ internal static class PresetEndpoints
         {
             Isolate = setup.Isolate && isNew,
             RebootGuests = request.RebootGuests ?? (setup.RebootGuests && isNew),
-            Weekly = FindWeekly(book, who),
+            Weekly = Setup.FindWeekly(book, who),
         };
 
         // A schedule that is added later must fit the weekly one, which stays as it is.
@@ -86,16 +86,14 @@ internal static class PresetEndpoints
             return problem;
         }
 
-        // Otherwise the box that the administrator has just cleared would come back as an offer.
-        (string Offer, bool? IsOn)[] boxes =
-        [
-            (OfferNames.Nightly, request.NightlySecurity), (OfferNames.NodeSecurity, request.NodeSecurity),
-            (OfferNames.GuestReboots, request.RebootGuests),
-        ];
-        string[] declined = [.. boxes.Where(box => box.IsOn is false).Select(box => box.Offer)];
-        if (declined is not [] && request.DryRun is not true && changes.Count > 0 && who.Rights.Everywhere.HasFlag(Powers.Administer))
+        if (request.DryRun is not true)
         {
-            await grains.Book().Answer([.. declined, OfferNames.AllAtOnce], isYes: false);
+            (string Offer, bool? IsOn)[] boxes =
+            [
+                (OfferNames.Nightly, request.NightlySecurity), (OfferNames.NodeSecurity, request.NodeSecurity),
+                (OfferNames.GuestReboots, request.RebootGuests),
+            ];
+            await plan.Decline([.. boxes.Where(box => box.IsOn is false).Select(box => box.Offer)]);
         }
 
         if (changes.Count > 0)
@@ -114,6 +112,7 @@ internal static class PresetEndpoints
             }
         }
 
+        kept.AddRange(request.Schedules is false ? [] : ExplainStaying(request, book, who));
         kept.Add(plan.WarnIfUnprotected());
         kept.Add(who.Sight.Clusters is null ? DescribeOpenOffers(groups, book) : null);
         note.Detail = request.DryRun is true ? "only previewed" : string.Join(' ', changes);
@@ -132,7 +131,7 @@ internal static class PresetEndpoints
         var book = await grains.Book().Get();
         var setup = new Setup
         {
-            Weekly = FindWeekly(book, who),
+            Weekly = Setup.FindWeekly(book, who),
             TimeZone = body.Value.TimeZone,
             Protect = body.Value.Protect is true,
             Revert = true,
@@ -167,12 +166,17 @@ internal static class PresetEndpoints
         return await ScheduleEndpoints.List(who, grains, previews);
     }
 
-    private static ScheduleSpec? FindWeekly(ScheduleBook book, Requester who)
+    private static IEnumerable<string> ExplainStaying(SetupRequest request, ScheduleBook book, Requester who)
     {
-        var updates = book.Schedules.Where(schedule => schedule is { Action: ScheduleAction.PatchGuests, IsNightly: false })
-            .Where(schedule => OneTime.Parse(schedule.When) is null && who.Sees(schedule)).ToArray();
-        var weekly = updates is [var only] ? only : updates.FirstOrDefault(schedule => schedule.Name is Setup.Guests);
-        return weekly is null ? null : ScheduleSpec.Of(weekly);
+        var asked = new AutomationSpec
+        {
+            NightlySecurity = request.NightlySecurity,
+            NodeSecurity = request.NodeSecurity,
+            RebootGuests = request.RebootGuests,
+        };
+        return AutomationPart.All.Where(part => part.Read(asked) is false).Select(part => book.Find(part.Name))
+            .Where(schedule => who.Sees(schedule) && schedule!.Enabled)
+            .Select(schedule => $"The schedule {schedule!.Name} still runs. To stop it: nannyctl schedule set {schedule.Name} --disable");
     }
 
     // The setup changes no existing schedule or protection, so what those lack is still an offer afterwards.
@@ -215,7 +219,6 @@ internal static class PresetEndpoints
         return setup.StartAt(start, zone.Id);
     }
 
-    // A second schedule for the same work would reach the machines that the owner's own one leaves out.
     private static string? ExplainConflict(ScheduleSpec spec, ScheduleBook book, Requester who)
     {
         if (book.Find(spec.Name!) is { } existing)
@@ -224,9 +227,7 @@ internal static class PresetEndpoints
             return $"The schedule {spec.Name} already exists{state}, and keeps its time and options. Edit it to change them.";
         }
 
-        var repeating = book.Schedules.Where(schedule => OneTime.Parse(schedule.When) is null && !schedule.IsExploitedOnly)
-            .Where(schedule => !schedule.InstallsDebianFixes || spec.Name is NightlyNodeRuns.Name);
-        if (repeating.FirstOrDefault(schedule => who.Sees(schedule) && ScheduleSpec.Of(schedule).Action == spec.Action) is not { } own)
+        if (Setup.FindRival(spec, book, who) is not { } own)
         {
             return null;
         }

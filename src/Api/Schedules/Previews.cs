@@ -87,6 +87,21 @@ internal sealed class Previews(
         return new(MatchingMachines.Of([.. machines]), runs) { Understood = UnderstoodTimes.Of(draft, context.Now) };
     }
 
+    /// <summary>True when two schedules, saved or not, would disturb the same machine if they ran at the same time.</summary>
+    public async Task<bool> ShareMachines(Schedule one, Schedule other, ScheduleBook book)
+    {
+        var groups = await grains.GetGrain<IGroupsGrain>(0).All();
+        return (await Select(one)).SharesMachinesWith(await Select(other));
+
+        async Task<Preview> Select(Schedule schedule)
+        {
+            var fleet = await FleetOf(schedule, groups.Rules, book);
+            var durations = await grains.GetGrain<IDurationsGrain>(0).Of(schedule.Action);
+            var targets = SelectionOf(schedule, fleet, groups.Protections, durations).Targets;
+            return new(new(book, schedule, Owner: null, clock.GetUtcNow()), targets, groups.Rules, perHost);
+        }
+    }
+
     /// <summary>True when a person sees all clusters that a schedule may work in.</summary>
     public static bool SeesWhole(Rights rights, Schedule schedule) => rights.OnAll(schedule.Clusters).HasFlag(Powers.View);
 

@@ -7,7 +7,6 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
@@ -40,14 +39,6 @@ internal static class RunEndpoints
             .WithSummary("Reject a run's plan, or take an approval back: the window is skipped.");
         routes.MapGet("/api/last-report", GetLastReport).WithTags("Schedules").Needs(Powers.View).WithName("GetLastReport")
             .WithSummary("Get the report of the last night that changed something, or of a recent one that has left a machine down.");
-
-        var pause = routes.MapGroup("/api/pause").WithTags("Schedules");
-        pause.MapGet("/", GetPause).Needs(Powers.View).WithName("GetPause")
-            .WithSummary("Say whether all schedules are paused, and by whom.");
-        pause.MapPut("/", Pause).NeedsEverywhere(Powers.Operate).WithName("PauseSchedules")
-            .WithSummary("Pause all schedules: work that has not begun is withdrawn, and windows are skipped.");
-        pause.MapDelete("/", Resume).NeedsEverywhere(Powers.Operate).WithName("ResumeSchedules")
-            .WithSummary("Resume all schedules from their next windows on.");
     }
 
     internal static async Task<Results<Ok<RunSummary[]>, ProblemHttpResult>> List(
@@ -225,42 +216,6 @@ internal static class RunEndpoints
         }
 
         return TypedResults.Ok(new LastReportView(newest));
-    }
-
-    internal static async Task<Ok<PauseView>> GetPause(Requester who, IGrainFactory grains, PersonAccess people, TimeProvider clock)
-    {
-        var pause = new PauseView((await grains.Book().Get()).PausedBy);
-        var restore = pause.PausedBy is null ? null : await grains.LastRestore().Get();
-        if (restore?.Notice() is { } notice)
-        {
-            var waiting = restore.HoldsWork() ? await HeldWork.Describe(who, grains, people, clock) : null;
-            pause = pause with { Notice = $"{notice}. {waiting}".TrimEnd() };
-        }
-
-        return TypedResults.Ok(pause);
-    }
-
-    internal static async Task<NoContent> Pause(Requester who, IGrainFactory grains, ScheduleTicks ticks, AnswerNotice notice)
-    {
-        if ((await grains.Book().Get()).PausedBy is not null)
-        {
-            notice.Say("All schedules were paused already.");
-        }
-
-        await grains.Book().Pause(who.Name);
-        await ticks.Now();
-        return TypedResults.NoContent();
-    }
-
-    internal static async Task<NoContent> Resume(IGrainFactory grains, AnswerNotice notice)
-    {
-        if ((await grains.Book().Get()).PausedBy is null)
-        {
-            notice.NothingChanged("The schedules are not paused.");
-        }
-
-        await grains.Book().Pause(null);
-        return TypedResults.NoContent();
     }
 
     /// <summary>The newest runs of a schedule, with the numbers of the machines in sight. Runs for none of those are left out.</summary>

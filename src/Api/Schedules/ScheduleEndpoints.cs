@@ -46,6 +46,8 @@ internal static class ScheduleEndpoints
             .WithSummary("List the machines of a schedule's next window, with the reason for each that would be skipped.");
         routes.MapPreviews();
         routes.MapPresets();
+        routes.MapAutomation();
+        routes.MapPause();
         routes.MapCoverage();
     }
 
@@ -86,6 +88,13 @@ internal static class ScheduleEndpoints
 
         var view = await View(schedule.Name, who, grains, previews);
         notice.Say(Doubts(schedule, view, saved.Warnings));
+        var usualZone = body.Value.TimeZone is null ? new Automation(book, who).Zone : null;
+        if (usualZone is not null && usualZone != schedule.TimeZone && schedule.TimeZone == clock.LocalTimeZone.Id)
+        {
+            notice.Say($"Its times are in the server's time zone, {schedule.TimeZone}, but your other schedules use {usualZone}. "
+                + $"To match them, set its time zone to {usualZone}.");
+        }
+
         return TypedResults.Created($"{Path}/{Uri.EscapeDataString(schedule.Name)}", view);
     }
 

@@ -1,3 +1,4 @@
+using NannyOrleans.Api.Accounts;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Settings;
@@ -8,6 +9,8 @@ namespace NannyOrleans.Api.Schedules;
 internal sealed record Setup
 {
     public const string Guests = "guests";
+    public const string Nodes = "hosts";
+    public const int NodeApprovalHours = 18;
 
     public const string IsolationNote =
         "A container is briefly unreachable while an application is updated, so that a bad version can be rolled back.";
@@ -29,7 +32,6 @@ internal sealed record Setup
         RebootServer = true,
     };
 
-    private const string Nodes = "hosts";
     private const string Reboots = Coverage.RebootsName;
     private const string OnlyGuests = "proxmox_role=='guest'";
 
@@ -81,6 +83,21 @@ internal sealed record Setup
 
     public static bool CreatesSchedule(string name) => name is Guests or Nodes or Reboots or Coverage.NightlyName or NightlyNodeRuns.Name;
 
+    /// <summary>Finds the schedule that updates the guests, if it is clear which one that is.</summary>
+    public static ScheduleSpec? FindWeekly(ScheduleBook book, Requester who)
+    {
+        var updates = book.Schedules.Where(schedule => schedule is { Action: ScheduleAction.PatchGuests, IsNightly: false })
+            .Where(schedule => OneTime.Parse(schedule.When) is null && who.Sees(schedule)).ToArray();
+        var weekly = updates is [var only] ? only : updates.FirstOrDefault(schedule => schedule.Name is Setup.Guests);
+        return weekly is null ? null : ScheduleSpec.Of(weekly);
+    }
+
+    /// <summary>Finds the owner's schedule for the same work, because a second one would reach the machines that it leaves out.</summary>
+    public static Schedule? FindRival(ScheduleSpec spec, ScheduleBook book, Requester who) => book.Schedules
+        .Where(schedule => OneTime.Parse(schedule.When) is null && !schedule.IsExploitedOnly)
+        .Where(schedule => !schedule.InstallsDebianFixes || spec.Name is NightlyNodeRuns.Name)
+        .FirstOrDefault(schedule => who.Sees(schedule) && ScheduleSpec.Of(schedule).Action == spec.Action);
+
     public Setup StartAt(DateTimeOffset local, string zone) =>
         this with { Day = local.DayOfWeek, Time = TimeOnly.FromTimeSpan(local.TimeOfDay), TimeZone = zone };
 
@@ -114,7 +131,7 @@ internal sealed record Setup
             yield return (nightly, $"Guests get their security updates {nightly.When}.");
         }
 
-        var nodes = Create(Nodes, "campaign", $"first {NodeDay} at {time}") with { ApprovalHours = 18 };
+        var nodes = Create(Nodes, "campaign", $"first {NodeDay} at {time}") with { ApprovalHours = NodeApprovalHours };
         var text = $"Nodes are updated on the first {NodeDay} of the month at {time}, after your approval.";
         nodes = ApprovesDowntime ? nodes.WithOption("accept_newer_versions", true).WithOption("remove_snapshots", true) : nodes;
         nodes = RemoveBadKernels ? nodes.TurnOn(ScheduleSwitch.RemoveBadKernels) : nodes;

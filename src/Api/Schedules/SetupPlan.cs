@@ -5,6 +5,7 @@ using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Settings;
 using NannyOrleans.Domain.Sources;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Groups;
@@ -29,8 +30,8 @@ internal sealed class SetupPlan(
 
     private bool ProtectsAll => setup.Protect && who.Rights.Everywhere.HasFlag(Powers.Operate);
 
-    /// <summary>Adds a schedule to the plan, unless it or an earlier one is refused.</summary>
-    public async Task Add(ScheduleSpec spec)
+    /// <summary>Adds a new or changed schedule to the plan, unless it or an earlier one is refused.</summary>
+    public async Task Add(ScheduleSpec spec, Schedule? before = null)
     {
         // An operator of some clusters can't set anything for all guests. A schedule's own method would replace each stored choice.
         if (setup.Protect && !ProtectsAll && spec.Action is "patch-guests" && groups.Protections.Values.All(scope => scope.Method is null))
@@ -38,13 +39,13 @@ internal sealed class SetupPlan(
             spec = spec.WithOption("protection", new { method = "snapshot-or-backup" });
         }
 
-        var schedule = await spec.Read(Errors, before: null, Book, groups.Rules, who, grains, sources, clock);
+        var schedule = await spec.Read(Errors, before, Book, groups.Rules, who, grains, sources, clock);
         if (Errors.Count > 0 || Problem is not null)
         {
             return;
         }
 
-        var judged = await schedule.Judge(before: null, Book, who, grains);
+        var judged = await schedule.Judge(before, Book, who, grains);
         Problem = judged.Problem;
         if (judged.Next is { } next)
         {
@@ -71,6 +72,15 @@ internal sealed class SetupPlan(
             // The book is on a silo of the previous release, which takes one schedule at a time.
             var refusals = await Task.WhenAll(added.Select(grains.Book().Put));
             return refusals.FirstOrDefault(refusal => refusal is not null).ToResult();
+        }
+    }
+
+    /// <summary>Declines the offers whose boxes an administrator has just cleared, so that they don't come back.</summary>
+    public async Task Decline(string[] offers)
+    {
+        if (offers.Length > 0 && added.Count > 0 && who.Rights.Everywhere.HasFlag(Powers.Administer))
+        {
+            await grains.Book().Answer([.. offers, OfferNames.AllAtOnce], isYes: false);
         }
     }
 

@@ -62,7 +62,7 @@ internal static class ScheduleCommands
             (call, _, path) => call.List($"{path}/runs", Runs, "No runs."),
             Listing.Option),
         Schedules.About("run", "Start an extra run now.", RunNow, Consent.Yes),
-        NamedThings.Plain("pause", "Pause all schedules.", call => call.Do(HttpMethod.Put, "api/pause", "All schedules are paused.")),
+        PauseCommand.Build(),
         NamedThings.Plain("resume", "Resume all schedules.", call => call.Do(HttpMethod.Delete, "api/pause", "Schedules run again.")),
         NamedThings.Plain("subscribe", "Print a new secret address for calendar programs; your earlier one ends.", Subscribe));
 

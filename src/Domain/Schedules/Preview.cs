@@ -215,7 +215,7 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
     public ComingRun Of(Period window) => Of(window, context.Book.ActiveFreezes(context.Schedule, window, context.Now));
 
     /// <summary>True when both would disturb one machine, if they worked at the same time.</summary>
-    internal bool SharesMachinesWith(Preview other)
+    public bool SharesMachinesWith(Preview other)
     {
         if (WaitsFor(other) || other.WaitsFor(this))
         {
@@ -311,7 +311,7 @@ public sealed class Preview(ScheduleContext context, IReadOnlyList<RunTarget> ta
             context.Halt is null && active.From <= window.Start && active.Freeze is { Groups: [], Clusters: [] };
     }
 
-    private bool WaitsFor(Preview other) => context.Schedule.RestartsOldCode && other.Context.Schedule.Installs;
+    private bool WaitsFor(Preview other) => context.Schedule.WaitsFor(other.Context.Schedule);
 
     // A rolling update moves the guests of its cluster, and a cluster has one at a time.
     private bool MeetsByCluster(Preview other) => context.Schedule.Campaign is not null || other.Context.Schedule.Campaign is not null;

@@ -166,6 +166,9 @@ public sealed record Schedule
         };
     }
 
+    /// <summary>True when its reboots wait until the other schedule has installed, so that their windows may overlap.</summary>
+    internal bool WaitsFor(Schedule other) => RestartsOldCode && other.Installs;
+
     /// <summary>Returns the local time of day at which its next window opens.</summary>
     public TimeOnly FindTimeOfDay(DateTimeOffset now) =>
         TimeOnly.FromDateTime(TimeZoneInfo.ConvertTime(WindowsAfter(now).FirstOrDefault()?.Start ?? now, Zone).DateTime);

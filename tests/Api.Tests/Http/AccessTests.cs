@@ -111,6 +111,8 @@ public sealed class AccessTests(SharedServer shared)
         ["POST /api/presets/homelab"] = "operate",
         ["GET /api/coverage"] = "administer everywhere",
         ["POST /api/coverage"] = "administer everywhere",
+        ["GET /api/automation"] = "view",
+        ["PATCH /api/automation"] = "operate",
         ["GET /api/pause"] = "view",
         ["PUT /api/pause"] = "operate everywhere",
         ["DELETE /api/pause"] = "operate everywhere",

@@ -18,6 +18,9 @@ public sealed record FirstSteps(Protection Protection, IReadOnlyList<ScheduleVie
     /// <summary>What was found beside packages; null when that was not read.</summary>
     public CoverageView? Coverage { get; init; }
 
+    /// <summary>The Automation form; null when it was not read.</summary>
+    public AutomationView? Automation { get; init; }
+
     /// <summary>True when nothing that was found waits for an answer, or for a host's consent.</summary>
     public bool HasDecidedOnCoverage => Coverage is { Agents: [] } && Coverage.Offers.All(offer => offer.IsDeclined);
 

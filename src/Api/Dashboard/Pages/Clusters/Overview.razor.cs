@@ -46,6 +46,7 @@ public partial class Overview : IDisposable
     private readonly Reading<ProtectionView[]> protections = new();
     private readonly Reading<LastReportView> lastReport = new();
     private readonly Reading<CoverageView> coverage = new();
+    private readonly Reading<AutomationView> automation = new();
     private readonly Reading<TargetView[]> targets = new();
     private readonly Reading<Domain.Vulnerabilities.AdvisoryStatus> advisories = new();
 
@@ -104,7 +105,7 @@ public partial class Overview : IDisposable
     private string? Unread => UnreadNeeds ?? OwnProblem?.All;
 
     private ApiProblem? OwnProblem => WorstClusters.Problem ?? OpenCampaigns.Problem ?? AllSchedules.Problem ?? failed.Problem
-        ?? running.Problem ?? planned.Problem ?? protections.Problem ?? targets.Problem ?? lastReport.Problem;
+        ?? running.Problem ?? planned.Problem ?? protections.Problem ?? targets.Problem ?? lastReport.Problem ?? automation.Problem;
 
     private FirstSteps? Steps
     {
@@ -124,6 +125,7 @@ public partial class Overview : IDisposable
             return new(usual, schedules, [.. all.Select(FirstTarget.Of)])
             {
                 Coverage = coverage.Value,
+                Automation = automation.Value,
                 Advisories = advisories.Value,
             };
         }
@@ -238,7 +240,7 @@ public partial class Overview : IDisposable
         IsChecklistHidden ??= await ReadHidden();
         await Task.WhenAll(
             schedules, Read(protections, "/api/protections"), Read(targets, "/api/notifications/targets"),
-            Read(advisories, "/api/advisories"), Read(coverage, "/api/coverage"));
+            Read(advisories, "/api/advisories"), Read(coverage, "/api/coverage"), Read(automation, "/api/automation"));
     }
 
     private static bool IsEmpty(FleetSummary fleet) => fleet is { Clusters: 0, Machines: 0 or null };

@@ -22,7 +22,7 @@ internal static class ScheduleWords
     public static readonly (string Source, string Label)[] Sources =
         [.. UpdateSourceList.All.Where(kind => kind.Label is not null).Select(kind => (kind.Name, kind.Label!))];
 
-    public static readonly (string Address, string Text)[] Path = [("/schedules", "Schedules")];
+    public static readonly (string Address, string Text)[] Path = [("/schedules", "Automation")];
 
     public static string PageOf(string schedule) => $"/schedules/{Uri.EscapeDataString(schedule)}";
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace NannyOrleans.Api.Dashboard.Pages.Schedules;
+namespace NannyOrleans.Domain.Schedules;
 
 /// <summary>The times of a schedule as the choices of its form have them.</summary>
 /// <param name="Every"><c>day</c>, <c>week</c> or <c>month</c>.</param>
@@ -51,6 +51,20 @@ public sealed partial record WhenChoice(string Every, string Nth, DayOfWeek Day,
 
         return weekly;
     }
+
+    /// <summary>Reads any form of a recurrence, such as a cron expression; null unless the choices mean the same.</summary>
+    public static WhenChoice? Interpret(string when) =>
+        Of(Recurrence.Parse(when, TimeZoneInfo.Utc)?.Words.Replace(" of the month", null, StringComparison.Ordinal));
+
+    /// <summary>Moves a daily or weekly time by less than a day, across midnight if necessary.</summary>
+    public WhenChoice Add(TimeSpan offset)
+    {
+        var time = At.Add(offset, out var days);
+        return Every is "day" ? this with { At = time } : this with { At = time, Day = (DayOfWeek)(((int)Day + days + 7) % 7) };
+    }
+
+    /// <summary>Returns the same time of day on every day.</summary>
+    public WhenChoice ToDaily() => Usual with { Every = "day", At = At };
 
     [GeneratedRegex(
         @"\A(daily|every day|(every |(?<nth>first|second|third|fourth|last) )?(?<day>(mon|tues|wednes|thurs|fri|satur|sun)day))"
