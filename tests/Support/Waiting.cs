@@ -4,7 +4,10 @@ namespace NannyOrleans.Tests.Support;
 internal static class Waiting
 {
     // In a long run, dozens of containers share two cores. Beside the played year, a test takes several times as long as alone.
-    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(TestSize.Of(usual: 90, whenLong: 600));
+    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(
+        int.TryParse(Environment.GetEnvironmentVariable("NANNY_TEST_WAIT_SECONDS"), out var seconds)
+            ? seconds
+            : TestSize.Of(usual: 90, whenLong: 600));
 
     // Each question takes processor time from what is waited for, and may start a process: a long wait asks less often.
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);

@@ -37,16 +37,15 @@ internal sealed class Automation
             }
         }
 
-        var custom = book with { Schedules = [.. book.Schedules.Where(schedule => !Edits(schedule))] };
-        foreach (var (spec, _) in Setup.Recommended.ListSchedules(sources: []).Where(part => book.Find(part.Spec.Name!) is null))
+        weekly = Setup.FindWeekly(book, who);
+        foreach (var part in AutomationPart.All.Where(part => book.Find(part.Name) is null))
         {
-            if (Setup.FindRival(spec, custom, who) is { } rival)
+            if (RefuseToCreate(part, who) is { } reason)
             {
-                locked[spec.Name!] = $"This could overlap with your own schedule '{rival.Name}', so it isn't offered here.";
+                locked[part.Name] = reason;
             }
         }
 
-        weekly = Setup.FindWeekly(book, who);
         Zone = AutomationPart.All.Select(part => Find(part)?.TimeZone).Append(weekly?.TimeZone).FirstOrDefault(zone => zone is not null);
         Times = ReadTimes();
     }
@@ -62,13 +61,17 @@ internal sealed class Automation
     public AutomationView ToView()
     {
         var elsewhere = stored.Values.Select(known => known.Schedule).Where(schedule => schedule.TimeZone != Zone)
-            .Select(schedule => $"The schedule {schedule.Name} uses {schedule.TimeZone}.").ToArray();
-        var recommended = Describe(part => Find(part)?.Enabled is true || part.Offer is null || !OfferNames.IsDeclined(part.Offer, book));
+            .Select(schedule => $"The time of the schedule {schedule.Name} is in {schedule.TimeZone}.").ToArray();
+        var recommended = Describe(part => part == AutomationPart.Weekly || (Find(part)?.Enabled ?? !IsDeclined(part)));
+        var isRebootDayFixed = HasOwnTime(AutomationPart.Reboots) || locked.ContainsKey(Setup.Guests);
+        var reboots = FindTime(AutomationPart.Reboots) ?? Times.Find(AutomationPart.Reboots);
         return new(Describe(part => Find(part)?.Enabled is true), recommended, [.. stored.Keys.Select(part => part.Name)], locked)
         {
-            RebootDay = HasOwnTime(AutomationPart.Reboots) ? $"{stored[AutomationPart.Reboots].When.Day}" : null,
-            Notice = elsewhere is [] ? null : $"{string.Join(' ', elsewhere)} Saving keeps the times of day, and uses {Zone} for all.",
+            RebootDay = isRebootDayFixed ? $"{reboots.Day}" : null,
+            Notice = elsewhere is [] ? null : string.Join(' ', elsewhere),
         };
+
+        bool IsDeclined(AutomationPart part) => part.Offer is not null && OfferNames.IsDeclined(part.Offer, book);
     }
 
     /// <summary>Refuses the fields of a request that belong to a locked schedule.</summary>
@@ -91,7 +94,7 @@ internal sealed class Automation
         }
     }
 
-    /// <summary>Lists the schedules that a request creates or changes. The others aren't saved, because that drops a waiting plan.</summary>
+    /// <summary>Lists the schedules that a request creates or changes. Saving the others would drop their waiting plans.</summary>
     public IEnumerable<AutomationChange> ListChanges(AutomationSpec request, AutomationTimes times, string zone)
     {
         foreach (var part in AutomationPart.All)
@@ -102,9 +105,15 @@ internal sealed class Automation
                 continue;
             }
 
-            var current = before is null ? null : ScheduleSpec.Of(before);
-            var spec = current is null ? Create(part, times) : Move(current, part, times, zone);
-            spec = spec with { Enabled = part.Read(request) ?? spec.Enabled, TimeZone = zone };
+            var current = FindSpec(part);
+            var spec = current is null ? Create(part, times) : Move(current, part, times);
+            if (spec.When != current?.When || (request.TimeZone is not null && spec.TimeZone != zone))
+            {
+                // The stored text may end with its own zone.
+                spec = spec with { When = WhenChoice.Interpret(spec.When!)!.Text, TimeZone = zone };
+            }
+
+            spec = spec with { Enabled = part.Read(request) ?? spec.Enabled };
             if (part == AutomationPart.Nodes && request.NodeApproval is { } asks)
             {
                 spec = spec with { ApprovalHours = asks ? spec.ApprovalHours ?? Setup.NodeApprovalHours : null };
@@ -119,9 +128,37 @@ internal sealed class Automation
 
     private Schedule? Find(AutomationPart part) => stored.GetValueOrDefault(part).Schedule;
 
+    private ScheduleSpec? FindSpec(AutomationPart part) => Find(part) is { } schedule ? ScheduleSpec.Of(schedule) : null;
+
     private WhenChoice? FindTime(AutomationPart part) => stored.GetValueOrDefault(part).When;
 
     private bool HasOwnTime(AutomationPart part) => FindTime(part) is { } own && own != Times.Find(part);
+
+    // A new schedule must not reach machines that the owner's existing ones leave out, or get around their approval.
+    private string? RefuseToCreate(AutomationPart part, Requester who)
+    {
+        var isForNodes = part == AutomationPart.Nodes || part == AutomationPart.NodeSecurity;
+        if (book.Find(isForNodes ? Setup.Nodes : Setup.Guests) is { } full && !who.Sees(full))
+        {
+            return locked[full.Name];
+        }
+
+        if (part == AutomationPart.Nightly && Find(AutomationPart.Weekly)?.ApprovalLead is not null)
+        {
+            return $"The schedule {Setup.Guests} needs your approval for each run, so nothing is installed in between.";
+        }
+
+        var custom = book with { Schedules = [.. book.Schedules.Where(schedule => !Edits(schedule))] };
+        var usual = Setup.Recommended.ListSchedules(sources: []).ToDictionary(one => one.Spec.Name!, one => one.Spec);
+        var rival = Setup.FindRival(usual[part.Name], custom, who);
+        if (part == AutomationPart.Reboots && weekly is null)
+        {
+            rival ??= Setup.FindRival(usual[Setup.Guests], custom, who);
+        }
+
+        var advice = rival is { Enabled: false } ? " That schedule is disabled, so enable or delete it." : null;
+        return rival is null ? null : $"This isn't offered here, because you manage it with your own schedule '{rival.Name}'.{advice}";
+    }
 
     private AutomationTimes ReadTimes()
     {
@@ -131,7 +168,11 @@ internal sealed class Automation
         return new(
             FindTime(AutomationPart.Nightly) ?? afterNodes ?? usual.Nightly,
             FindTime(AutomationPart.Weekly) ?? usual.Weekly,
-            FindTime(AutomationPart.Nodes) ?? usual.Nodes);
+            FindTime(AutomationPart.Nodes) ?? usual.Nodes)
+        {
+            HasWeekly = weekly is { Enabled: true },
+            HasNodes = Find(AutomationPart.Nodes) is { Enabled: true },
+        };
     }
 
     private AutomationSpec Describe(Func<AutomationPart, bool> isOn)
@@ -156,30 +197,37 @@ internal sealed class Automation
         string? ShowTime(AutomationPart part) => locked.ContainsKey(part.Name) ? null : Times.Find(part).Text;
     }
 
-    // A nightly schedule takes the machines and exclusions of the full update, so that it reaches nothing which that one leaves out.
+    // It takes the machines and exclusions of the other schedule for guests, or for nodes.
     private ScheduleSpec Create(AutomationPart part, AutomationTimes times)
     {
+        var ofGuests = weekly ?? FindSpec(AutomationPart.Nightly);
         var all = Setup.Recommended.ExcludeDeclined(book) with { NightlySecurity = true, NodeSecurity = true, RebootGuests = true };
-        var spec = (all with { Weekly = weekly }).ListSchedules(Coverage.AgreedSources(book)).First(one => one.Spec.Name == part.Name).Spec;
+        var specs = (all with { Weekly = ofGuests }).ListSchedules(Coverage.AgreedSources(book));
+        var spec = specs.First(one => one.Spec.Name == part.Name).Spec;
         if (part == AutomationPart.Nightly)
         {
-            spec = Find(AutomationPart.Weekly) is { } guests ? ScheduleSpec.Of(guests).CreateNightly(times.Weekly.At) : spec;
+            spec = FindSpec(AutomationPart.Weekly)?.CreateNightly(times.Weekly.At) ?? spec;
             spec = spec with { WindowMinutes = (int)times.NightlyLength.TotalMinutes };
         }
-        else if (part == AutomationPart.NodeSecurity && Find(AutomationPart.Nodes) is { } nodes)
+        else if (part == AutomationPart.NodeSecurity)
         {
-            spec = ScheduleSpec.Of(nodes).CreateNightlyForNodes(times.Nodes.At);
+            spec = FindSpec(AutomationPart.Nodes)?.CreateNightlyForNodes(times.Nodes.At) ?? spec;
+        }
+        else if (part != AutomationPart.Reboots)
+        {
+            var nightly = FindSpec(part == AutomationPart.Weekly ? AutomationPart.Nightly : AutomationPart.NodeSecurity);
+            spec = nightly is null ? spec : spec.RestrictLike(nightly);
         }
 
-        return spec with { When = times.Find(part).Text };
+        return spec with { When = times.Find(part).Text, Enabled = true };
     }
 
     // A time or length that the form doesn't show follows the others, unless the owner has changed it.
-    private ScheduleSpec Move(ScheduleSpec spec, AutomationPart part, AutomationTimes times, string zone)
+    private ScheduleSpec Move(ScheduleSpec spec, AutomationPart part, AutomationTimes times)
     {
         var (schedule, own) = stored[part];
         var when = HasOwnTime(part) ? own : times.Find(part);
-        if (when != own || zone != spec.TimeZone)
+        if (when != own)
         {
             spec = spec with { When = when.Text };
         }

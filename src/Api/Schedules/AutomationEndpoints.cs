@@ -84,8 +84,8 @@ internal static class AutomationEndpoints
     private static Setup ChooseProtection(ScheduleBook book, AutomationChange[] changes)
     {
         var isNew = book.Schedules.Count is 0;
-        var isFirstForGuests = changes.Any(change => change.After.Action is "patch-guests")
-            && book.Schedules.All(schedule => schedule.Action is not ScheduleAction.PatchGuests);
+        var isFirstForGuests = changes.Any(change => change.After is { Action: "patch-guests", Enabled: true })
+            && !book.Schedules.Any(schedule => schedule is { Action: ScheduleAction.PatchGuests, Enabled: true });
         var setup = Setup.Recommended.ExcludeDeclined(book);
         return setup with { Protect = isFirstForGuests || (isNew && changes.Length > 0), Isolate = setup.Isolate && isNew };
     }
@@ -106,9 +106,10 @@ internal static class AutomationEndpoints
                     && (planned.Edits(other) || await previews.ShareMachines(own, other, plan.Book)))
                 {
                     var name = who.Sees(other) ? $"the schedule {other.Name}" : "a schedule of other clusters";
-                    plan.Errors.TryAdd(
-                        change.Part.TimeField,
-                        [$"The schedule {own.Name} ({Describe(first)}) would overlap with {name} ({Describe(second)}). Move one of them."]);
+                    var overlap = $"The schedule {own.Name} ({Describe(first)}) would overlap with {name} ({Describe(second)}).";
+                    var involvesFixes = own.Name is NightlyNodeRuns.Name || (other.Name is NightlyNodeRuns.Name && planned.Edits(other));
+                    var hint = involvesFixes ? " The nodes' fixes move with the guests' security updates, two hours before them." : null;
+                    plan.Errors.TryAdd(change.Part.TimeField, [$"{overlap} Move one of them.{hint}"]);
                 }
             }
         }

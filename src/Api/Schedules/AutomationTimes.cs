@@ -8,13 +8,17 @@ internal sealed record AutomationTimes(WhenChoice Nightly, WhenChoice Weekly, Wh
 {
     private static readonly TimeSpan ShortestNight = TimeSpan.FromHours(1);
 
+    public bool HasWeekly { get; init; }
+
+    public bool HasNodes { get; init; }
+
     /// <summary>The length of the nightly window, which ends early when a full update starts.</summary>
     public TimeSpan NightlyLength
     {
         get
         {
-            TimeSpan[] gaps = [NightlyRuns.Lead, Weekly.At - Nightly.At, Nodes.At - Nightly.At];
-            return gaps.Where(gap => gap >= ShortestNight).Min();
+            TimeSpan?[] gaps = [NightlyRuns.Lead, HasWeekly ? Weekly.At - Nightly.At : null, HasNodes ? Nodes.At - Nightly.At : null];
+            return gaps.Where(gap => gap >= ShortestNight).Min()!.Value;
         }
     }
 
@@ -45,13 +49,17 @@ internal sealed record AutomationTimes(WhenChoice Nightly, WhenChoice Weekly, Wh
         return part == AutomationPart.Weekly ? Weekly : Nodes;
     }
 
-    /// <summary>Applies the times of a request.</summary>
+    /// <summary>Applies the times and switches of a request.</summary>
     public AutomationTimes Change(AutomationSpec request, Dictionary<string, string[]> errors)
     {
         return new(
             Read(AutomationPart.Nightly, request.NightlyWhen, ["day"], "daily, such as 'daily at 01:00'"),
             Read(AutomationPart.Weekly, request.WeeklyWhen, ["week"], "weekly, such as 'Sunday 03:00'"),
-            Read(AutomationPart.Nodes, request.NodeWhen, ["week", "month"], "weekly or monthly, such as 'first Saturday at 03:00'"));
+            Read(AutomationPart.Nodes, request.NodeWhen, ["week", "month"], "weekly or monthly, such as 'first Saturday at 03:00'"))
+        {
+            HasWeekly = request.WeeklyUpdates ?? HasWeekly,
+            HasNodes = request.NodeUpdates ?? HasNodes,
+        };
 
         WhenChoice Read(AutomationPart part, string? text, string[] allowed, string form)
         {

@@ -7,6 +7,7 @@ using NannyOrleans.Api.Freezes;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Freezes;
 using NannyOrleans.Contracts.Schedules;
+using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Fleet;
@@ -20,7 +21,7 @@ internal static class PauseEndpoints
 {
     public const string FreezeName = "Automation paused";
 
-    private const string Until = "The last paused day, or a length such as 7d. Without it, the pause lasts until you resume.";
+    private const string Until = "The last paused day, or a duration such as 7d. Without it, the pause lasts until you resume.";
 
     public static void MapPause(this IEndpointRouteBuilder routes)
     {
@@ -64,9 +65,13 @@ internal static class PauseEndpoints
             notice.Say(book.PausedBy is null ? null : "All schedules were paused already.");
             await grains.Book().Pause(who.Name);
         }
+        else if (FindFreeze(book) is null && book.Freezes.Any(freeze => freeze.Name is FreezeName))
+        {
+            return new Refusal("name-taken", $"The freeze '{FreezeName}' has been limited to some machines. Delete it first.").ToResult()!;
+        }
         else
         {
-            // It is read against no earlier freeze, so that the same length sent again starts from now.
+            // It is read against no earlier freeze, so that the same duration sent again starts from now.
             var errors = new Dictionary<string, string[]>();
             var spec = new FreezeSpec { Until = until, TimeZone = zone ?? new Automation(book, who).Zone };
             var freeze = await spec.Read(errors, FreezeName, new(), await grains.ReadGroups(), who, grains, new HashSet<string>(), clock);
@@ -88,10 +93,10 @@ internal static class PauseEndpoints
         return TypedResults.NoContent();
     }
 
-    internal static async Task<NoContent> Resume(IGrainFactory grains, AnswerNotice notice)
+    internal static async Task<NoContent> Resume(IGrainFactory grains, TimeProvider clock, AnswerNotice notice)
     {
         var book = await grains.Book().Get();
-        if (FindFreeze(book) is not null)
+        if (FindFreeze(book)?.Coming(clock.GetUtcNow()).Any() is true)
         {
             await grains.Book().RemoveFreeze(FreezeName);
         }

@@ -54,6 +54,25 @@ internal static class ScheduleEdits
         return nightly.WithOption("debian_security", true).WithOption("limits", new { gate_seconds = (int)length.TotalSeconds / 2 });
     }
 
+    /// <summary>Gives a full update the machines and exclusions of a nightly schedule.</summary>
+    public static ScheduleSpec RestrictLike(this ScheduleSpec full, ScheduleSpec nightly)
+    {
+        string[] copied = ["nodes", "exclusions", "protection"];
+        var options = (nightly.Options ?? []).Where(option => copied.Contains(option.Key, StringComparer.OrdinalIgnoreCase));
+        return options.Aggregate(full.SelectLike(nightly), (spec, option) => spec.WithOption(option.Key, option.Value));
+    }
+
+    /// <summary>Makes a schedule select the same machines as another.</summary>
+    public static ScheduleSpec SelectLike(this ScheduleSpec spec, ScheduleSpec? other) => spec with
+    {
+        Tags = other?.Tags,
+        Pools = other?.Pools,
+        Names = other?.Names,
+        Groups = other?.Groups,
+        Clusters = other?.Clusters,
+        Filter = other?.Filter,
+    };
+
     public static string Format(TimeOnly time) => time.ToString("HH:mm", CultureInfo.InvariantCulture);
 
     private static IEnumerable<KeyValuePair<string, JsonElement>> ListOptionsExcept(ScheduleSpec spec, string name) =>

@@ -10,6 +10,7 @@ internal sealed record Setup
 {
     public const string Guests = "guests";
     public const string Nodes = "hosts";
+    public const string OnlyGuests = "proxmox_role=='guest'";
     public const int NodeApprovalHours = 18;
 
     public const string IsolationNote =
@@ -33,7 +34,6 @@ internal sealed record Setup
     };
 
     private const string Reboots = Coverage.RebootsName;
-    private const string OnlyGuests = "proxmox_role=='guest'";
 
     /// <summary>The day of the guests' weekly update.</summary>
     public DayOfWeek Day { get; init; } = DayOfWeek.Sunday;
@@ -154,14 +154,10 @@ internal sealed record Setup
     public ScheduleSpec CreateReboots()
     {
         var later = ScheduleEdits.Format(Time.AddHours(1, out var days));
-        var reboots = Create(Reboots, "reboot", $"every {ShiftDay(days)} at {later}").TurnOn(ScheduleSwitch.OldCode) with
+        var when = $"every {ShiftDay(days)} at {later}";
+        var reboots = Create(Reboots, "reboot", when).TurnOn(ScheduleSwitch.OldCode).SelectLike(Weekly) with
         {
             WindowMinutes = 180,
-            Tags = Weekly?.Tags,
-            Pools = Weekly?.Pools,
-            Names = Weekly?.Names,
-            Groups = Weekly?.Groups,
-            Clusters = Weekly?.Clusters,
             Filter = Weekly?.Filter is { } filter ? $"{OnlyGuests}&&({filter})" : OnlyGuests,
         };
         return RebootServer ? reboots.TurnOn(ScheduleSwitch.RebootServer) : reboots;

@@ -51,15 +51,15 @@ public sealed record AutomationSpec : IAudited
 
 /// <summary>The Automation form.</summary>
 /// <param name="Spec">The current choices. The fields of a locked schedule are null, and so is the zone before the first schedule.</param>
-/// <param name="Recommended">The same with everything turned on that is neither locked nor declined.</param>
+/// <param name="Recommended">The same with the weekly update on, and the missing schedules that weren't declined.</param>
 /// <param name="Schedules">The existing schedules that the form edits.</param>
 /// <param name="Locked">The reason why the form can't edit or create a schedule, by the schedule's name.</param>
 public sealed record AutomationView(
     AutomationSpec Spec, AutomationSpec Recommended, IReadOnlyList<string> Schedules, IReadOnlyDictionary<string, string> Locked)
 {
-    /// <summary>The weekday of the reboots if they were given their own time; null while they follow the weekly update.</summary>
+    /// <summary>The weekday of the reboots; null while it follows <c>weekly_when</c>.</summary>
     public string? RebootDay { get; init; }
 
-    /// <summary>Names the schedules that saving would move to the form's time zone; null when there are none.</summary>
+    /// <summary>Names the schedules in another time zone; null for none. A request with <c>time_zone</c> moves them too.</summary>
     public string? Notice { get; init; }
 }

@@ -80,12 +80,14 @@ public sealed class AutomationTests(OwnFleet own) : IClassFixture<OwnFleet>, IAs
         await fleet.Ctl("schedule", "set", "hosts", "--approval-hours", "48", "--time-zone", "Europe/Paris");
         var view = await ReadView();
         Assert.Equal("Wednesday", view.RebootDay);
-        Assert.StartsWith("The schedule hosts uses Europe/Paris.", view.Notice);
+        Assert.StartsWith("The time of the schedule hosts is in Europe/Paris.", view.Notice);
 
         (await Change("""{"weekly_when":"Monday 05:00","nightly_when":"00:30","node_approval":true,"node_security":false}""")).Is(200);
 
         Assert.Contains("restarts: Wednesday 05:30, 180", await ListTimes());
         Assert.Contains("security: daily at 00:30, 45", await ListTimes());
+        Assert.Equal("Europe/Paris", (await fleet.View("hosts")).Spec.TimeZone);
+        (await Change("""{"time_zone":"Europe/Berlin"}""")).Is(200);
         var hosts = (await fleet.View("hosts")).Spec;
         Assert.Equal((48, "Europe/Berlin"), (hosts.ApprovalHours, hosts.TimeZone));
         Assert.False((await fleet.View("node-security")).Spec.Enabled);
@@ -138,8 +140,38 @@ public sealed class AutomationTests(OwnFleet own) : IClassFixture<OwnFleet>, IAs
 
         var restarts = (await fleet.View("restarts")).Spec;
         Assert.Equal(("every Monday at 05:00", "web"), (restarts.When, restarts.Tags!.Single()));
+        Assert.Equal("Monday", (await ReadView()).RebootDay);
         Assert.Equal(hosts, await ReadSpec("hosts"));
         Assert.Equal("[]", (await Export())["protections"]!.ToJsonString());
+    }
+
+    [Fact]
+    public async Task A_new_schedule_reaches_no_guest_that_the_existing_ones_leave_out()
+    {
+        (await Change("""{"nightly_security":true}""")).Is(200);
+        await fleet.Ctl("schedule", "set", "security", "--tag", "web", "--option", """exclusions=["nginx"]""");
+
+        (await Change("""{"weekly_updates":true,"reboot_guests":true}""")).Is(200);
+
+        Assert.Contains("\"nginx\"", await ReadSpec("guests"));
+        Assert.Equal(["web"], (await fleet.View("guests")).Spec.Tags!);
+        Assert.Equal(["web"], (await fleet.View("restarts")).Spec.Tags!);
+
+        await Clear();
+        await fleet.Add("schedules", """{"name":"web","action":"patch-guests","when":"Monday 04:00","tags":["web"]}""");
+        await fleet.Add("schedules", """{"name":"dev","action":"patch-guests","when":"Friday 04:00","tags":["dev"]}""");
+        (await Change("""{"reboot_guests":true}""")).NamesField("reboot_guests");
+    }
+
+    [Fact]
+    public async Task A_disabled_node_update_is_not_recommended_again()
+    {
+        await SetUp();
+
+        (await Change("""{"nightly_security":false,"weekly_updates":false,"node_updates":false}""")).Is(200);
+
+        var recommended = (await ReadView()).Recommended;
+        Assert.Equal((true, false), (recommended.WeeklyUpdates, recommended.NodeUpdates));
     }
 
     [Fact]
