@@ -170,7 +170,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
 
         var backupStorage = volume.Split(':')[0];
         var archives = await new GuestBackups(old, backupStorage).List();
-        if (!archives.Exists(archive => archive.Point.Name == volume))
+        if (archives.Find(one => one.Point.Name == volume) is not { } archive)
         {
             throw new StepException("the backup is gone or damaged, or its storage does not answer");
         }
@@ -180,7 +180,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
             throw new StepException("its volumes are not on one storage: restore it in Proxmox VE");
         }
 
-        var needed = file.BackedUp.Sum(disk => disk.SizeBytes ?? 0) + StorageRoom.Reserve;
+        var needed = await new RestoreSpace(old).Estimate(archive, storage);
         var (free, _) = await StorageRoom.Of(node, storage);
         if (free < needed)
         {

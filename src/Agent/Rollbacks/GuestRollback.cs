@@ -362,7 +362,7 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
         var file = await guest.Read();
         var made = Array.Find(file.Ours(), point => point.Name == snapshot)?.At;
         var archives = await new GuestBackups(guest).List();
-        return archives.Find(archive => archive.Point.At <= made)?.Point;
+        return archives.Find(archive => archive.Point.At <= made) is { } before ? await new RestoreSpace(guest).Describe(before) : null;
     }
 
     private async Task SetTag(bool on)

@@ -307,7 +307,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
             await retention.RemoveSurplus(guest.Vmid, archives, policy.BackupsToKeep());
         }
 
-        return new() { Backup = made.Point };
+        return new() { Backup = await new RestoreSpace(guest).Describe(made) };
 
         async Task<string[]?> Command(bool wasCutOff)
         {

@@ -9,6 +9,7 @@ using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Protections;
 
@@ -102,6 +103,25 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
         }
 
         return [.. points.OrderByDescending(point => point.At).Select(point => Of(point, updates))];
+    }
+
+    /// <summary>Gives a backup an obstacle while the guest's storage is known to be too full for a copy.</summary>
+    public RollbackOption CheckSpace(GuestSeen guest, NodeName node, IEnumerable<StorageView> storages)
+    {
+        if (Point.Needs is not { } needs || !(guest.Disks ?? []).Any(disk => disk.Volume.Split(':')[0] == needs.Storage))
+        {
+            return this;
+        }
+
+        var storage = storages.FirstOrDefault(one => one.Name == needs.Storage && (one.Node is null || one.Node == node));
+        if (storage?.Status is not "available" || storage.TotalBytes - storage.UsedBytes is not { } free || free >= needs.Bytes)
+        {
+            return this;
+        }
+
+        var obstacle = $"storage {needs.Storage} has {Wording.Bytes(Math.Max(free, 0))} free, and restoring the backup beside the guest "
+            + $"needs {Wording.Bytes(needs.Bytes)}. Free some space, or restore it in Proxmox VE";
+        return this with { Point = Point with { Obstacle = obstacle } };
     }
 
     /// <summary>Says why a guest can't go back to it now; null when it can.</summary>

@@ -33,6 +33,12 @@ public static class RollbackRequests
         }
 
         var options = RollbackOption.All(target.Guest!.Seen, updates.Operations, rollbacks.Operations, await grains.Removals(target));
+        if (options.Any(option => option.Point.Needs is not null))
+        {
+            var storages = (await grains.GetGrain<IClusterGrain>(target.Cluster.Value).Overview()).Storages;
+            options = [.. options.Select(option => option.CheckSpace(target.Guest.Seen, target.Node.Name, storages))];
+        }
+
         return RollbackOption.Marked(options, ledger, cause);
     }
 

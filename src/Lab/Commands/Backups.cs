@@ -142,7 +142,20 @@ internal sealed class Backups(LabHost host)
         }
 
         LabDirectory.Replace($"{archive}.json", row.ToJsonString());
+        WriteLog(guest, storage, archive);
         return archive;
+    }
+
+    // vzdump leaves its log beside a container's archive, with the total that tar has printed.
+    private void WriteLog(PlacedGuest guest, string storage, string archive)
+    {
+        var path = Storages.ReadFile(host.EtcPve).First(one => one.Id == storage)["path"];
+        if (guest.Kind is "lxc" && path is not null)
+        {
+            var folder = Directory.CreateDirectory($"{host.Directory.Host(host.Name)}{path}/dump").FullName;
+            var name = Path.GetFileName(archive)[..^".tar.zst".Length];
+            File.WriteAllText($"{folder}/{name}.log", $"INFO: Total bytes written: {new FileInfo(archive).Length}\n");
+        }
     }
 
     private IEnumerable<JsonObject> ReadRows(string storage) =>

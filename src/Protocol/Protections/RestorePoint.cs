@@ -29,6 +29,10 @@ public sealed record RestorePoint(string Name, DateTimeOffset At)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Kept { get; init; }
 
+    /// <summary>The free space that restoring a backup needs; null for a snapshot, and when that is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RestoreNeeds? Needs { get; init; }
+
     /// <summary>Names the snapshot before an update.</summary>
     public static string NameFor(JobId update) => Mark + update.Value;
 
@@ -42,9 +46,15 @@ public sealed record RestorePoint(string Name, DateTimeOffset At)
 
     /// <summary>True when no part is missing, too long or beyond the calendar. An agent may say anything.</summary>
     public static bool IsSound(RestorePoint? point) =>
-        point is { At.Year: >= 1970 and < 9000, Name.Length: <= 500, Owner: not { Length: > 500 }, Obstacle: not { Length: > 500 } };
+        point is { At.Year: >= 1970 and < 9000, Name.Length: <= 500, Owner: not { Length: > 500 }, Obstacle: not { Length: > 500 } }
+        && (point.Needs is null || IsStorage(point.Needs.Storage ?? string.Empty));
 
     internal static bool IsStorage(string name) =>
         name.Length is > 0 and <= 100 && char.IsAsciiLetter(name[0])
             && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
 }
+
+/// <summary>The free space that a restore needs.</summary>
+/// <param name="Storage">The storage of the guest's volumes.</param>
+/// <param name="Bytes">The estimate, including a reserve.</param>
+public sealed record RestoreNeeds(string Storage, long Bytes);

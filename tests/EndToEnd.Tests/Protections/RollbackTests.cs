@@ -209,6 +209,25 @@ public sealed class RollbackTests(ProtectionLab lab)
     }
 
     [Fact]
+    [Long]
+    public async Task A_thin_volume_needs_space_for_its_content_and_a_shortage_is_shown_before_the_restore()
+    {
+        var vmid = await lab.Guest(breaks: null);
+        await lab.Lab.Verb("conf", $"{vmid}", "rootfs", $"thin:vm-{vmid}-disk-0,size=90G"); // the pool has 63 GiB free
+        var backup = (await lab.Ends(lab.Start(vmid, """{"method":"backup","storage":"nas"}"""), null))["evidence"]!["backup"]!;
+
+        var said = await lab.Ctl("rollback", $"{vmid}", "--to", $"{backup["name"]}", "--yes");
+
+        Assert.Contains("has taken over", said);
+        await lab.Lab.Verb("destroy", Regex.Match(said, @"Guest (\d+) has taken").Groups[1].Value);
+
+        var crowded = await lab.Guest("bursting", breaks: null);
+        await lab.Ends(lab.Start(crowded, """{"method":"backup","storage":"nas"}"""), null);
+        var restore = (await lab.Server.Get($"/api/agents/{crowded}/undo"))["ways"]!.AsArray().Last()!;
+        Assert.StartsWith("Storage bursting has 3", $"{restore["obstacle"]}");
+    }
+
+    [Fact]
     public async Task A_VM_is_rolled_back_through_its_guest_agent()
     {
         await Vm(201, """{"agentless_vm":true,"platform_family":"debian"}""");

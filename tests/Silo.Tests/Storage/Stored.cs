@@ -429,6 +429,7 @@ internal static partial class Stored
             Evidence = new()
             {
                 Snapshot = new("nanny-1", Whole.CreatedAt),
+                Backup = new("nas:backup/1", Whole.CreatedAt) { Needs = new("local-lvm", 1) },
                 Before = [new("tcp port 80") { Kind = ProbeKind.Picked, Owner = "unit nginx.service", Run = "1/2" }],
                 Failed = [new("tcp port 80", "gone")],
                 InDoubt = true,
