@@ -119,7 +119,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
     {
         await Report(8, Busy);
         await tab.Visit("/");
-        await Click(AriaRole.Link, "Update clusters…");
+        await Click(AriaRole.Link, "Update nodes…");
         await tab.Page.GetByLabel($"All {Clusters} clusters").CheckAsync();
         await Click(AriaRole.Button, $"Update {Clusters} clusters now");
         await Expect(Main.GetByRole(AriaRole.Article)).ToHaveCountAsync(Clusters);

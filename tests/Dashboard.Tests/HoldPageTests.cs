@@ -40,7 +40,8 @@ public sealed class HoldPageTests
         await Expect(page.GetByText("2 packages are held until newer versions appear")).ToBeVisibleAsync();
 
         await page.GetByRole(AriaRole.Link, new() { Name = "Overview", Exact = true }).ClickAsync();
-        await page.GetByRole(AriaRole.Link, new() { Name = "Review holds" }).ClickAsync(); // one
+        await Expect(page.GetByRole(AriaRole.Link, new() { Name = "Review holds" })).ToHaveCountAsync(0); // a repair needs no decision
+        await page.GetByRole(AriaRole.Link, new() { Name = "shop" }).First.ClickAsync(); // one
         await Button(page, "Release holds").ClickAsync(); // two
         await Expect(page.GetByText("No package is held.")).ToBeVisibleAsync();
         await Expect(Button(page, "Install 3 updates")).ToBeEnabledAsync();

@@ -25,6 +25,7 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         await lab.Send(HttpMethod.Put, "groups/unrelated", """{"tags":["unrelated"]}"""); // news must not empty the form
         await DashboardPageTests.Inspect(tab, "protection-form", Look.Light);
         await Click("Save settings");
+        await tab.Unfold("Protection");
         await Expect(page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "Only a user rolls back" }))
             .ToContainTextAsync("Health checks: connection to port 8080.");
 
@@ -55,7 +56,7 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         await Chromium.SignIn(page.Context, new(lab.Server.Url), "admin", Server.Password);
         await tab.Visit($"/agents/{vmid}");
 
-        await page.GetByRole(AriaRole.Button, new() { Name = "Restore…", Exact = true }).ClickAsync();
+        await page.GetByRole(AriaRole.Button, new() { Name = "Restore the backup…", Exact = true }).ClickAsync();
         await Expect(page.GetByLabel("in my backup jobs")).ToBeCheckedAsync();
         await Expect(page.GetByText("Held afterwards:")).ToContainTextAsync("lab-web");
         await DashboardPageTests.Inspect(tab, "restore-dialog", Look.Light);

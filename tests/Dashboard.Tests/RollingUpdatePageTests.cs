@@ -111,14 +111,14 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
 
         await staged.Tab.Visit("/campaigns/new");
         await Expect(Main).ToContainTextAsync("Only snapshots of NannyOrleans keep homeassistant from migrating.");
-        await Expect(Main).ToContainTextAsync("2 guests are down for about 5 minutes.");
+        await Expect(Main).ToContainTextAsync("2 guests are down for about 5 minutes: ");
         await Inspect("snapshot-offer");
         await Click("Remove the snapshots of this guest, and migrate it");
         await Expect(Main).ToContainTextAsync("NannyOrleans removes its snapshots of homeassistant just before the migration");
         await Expect(Main).ToContainTextAsync("1 VM keeps running.");
         await Inspect("snapshot-offer-taken");
         await Click("Keep the snapshots");
-        await Expect(Main).ToContainTextAsync("2 guests are down for about 5 minutes.");
+        await Expect(Main).ToContainTextAsync("2 guests are down for about 5 minutes: ");
         faults.AddRange(staged.Tab.Complaints);
         Assert.True(faults is [], string.Join('\n', faults));
     }
@@ -127,7 +127,8 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     {
         await staged.Tab.Visit("/campaigns/new");
         await Expect(Main).ToContainTextAsync("Reboot expected (new kernel).");
-        await Expect(Main).ToContainTextAsync("1 guest is down for about 5 minutes. 3 containers go down twice. 1 VM keeps running.");
+        await Expect(Main).ToContainTextAsync("1 guest is down for about 5 minutes: ");
+        await Expect(Main).ToContainTextAsync("3 containers go down twice. 1 VM keeps running.");
         await Expect(Main).ToContainTextAsync("No reboot expected.");
         await Inspect("plan");
     }

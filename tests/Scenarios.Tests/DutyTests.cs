@@ -77,7 +77,7 @@ public sealed class DutyTests : IAsyncLifetime
 
         tasks = [];
         await fleet.ConnectHosts();
-        Assert.Equal("1 restarted", RunSummary.Of(await fleet.Run(schedule, run.Window.Start)).Text);
+        Assert.Equal("1 rebooted", RunSummary.Of(await fleet.Run(schedule, run.Window.Start)).Text);
     }
 
     [Fact]

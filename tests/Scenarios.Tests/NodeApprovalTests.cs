@@ -30,7 +30,7 @@ public sealed class NodeApprovalTests : IAsyncLifetime
 
         await fleet.SetClockTo(window);
 
-        Assert.Equal("3 had nothing", RunSummary.Of(await fleet.Run(schedule, window)).Text);
+        Assert.Equal("3 already up to date", RunSummary.Of(await fleet.Run(schedule, window)).Text);
         Assert.Empty(fleet.Done);
     }
 

@@ -163,7 +163,7 @@ public sealed class OutcomeTests : IAsyncLifetime
             yearly with { Id = fleet.NewId(), Name = "production", Filter = "name=='prod'", Follows = new("test", 1) });
         await fleet.RunNow(test);
         await Become();
-        Assert.Equal("1 has 1 held", RunSummary.Of(await fleet.RunNow(test)).Text);
+        Assert.Equal("1 with 1 update on hold", RunSummary.Of(await fleet.RunNow(test)).Text);
         await Later(TimeSpan.FromDays(2));
         Assert.Equal(RunPlans.NotTestedYet, await Ring(production));
 

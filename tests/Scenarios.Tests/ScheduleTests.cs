@@ -190,7 +190,7 @@ public sealed class ScheduleTests : IAsyncLifetime
             Patch = new(PatchMode.DryRun, [], "admin"),
             RestartReason = "a new kernel",
         };
-        Assert.Equal("1 restarted", RunSummary.Of(await fleet.RunNow(await fleet.Add(restarts))).Text);
+        Assert.Equal("1 rebooted", RunSummary.Of(await fleet.RunNow(await fleet.Add(restarts))).Text);
         Assert.Equal("a", Assert.Single(fleet.Done, work => work.Job is RebootGuest).Name);
     }
 

@@ -46,16 +46,13 @@ internal static partial class LocalTime
     /// <summary>Gives the UTC times and the days in a message the form of pages.</summary>
     public static string InText(string text, TimeZoneInfo zone)
     {
-        var local = Universal().Replace(text, found => OfAddress($"{found.Groups[1]}Z") is { } at ? Moment(at, zone) : found.Value);
+        var local = TimeWords.ReplaceUniversal(text, at => Moment(at, zone));
         return NamedDay().Replace(
             local, found => DateOnly.TryParse(found.Value, CultureInfo.InvariantCulture, out var day) ? Day(day) : found.Value);
     }
 
     private static string? ForApi(Reading<DateTimeOffset> time) =>
         time.Problem is null ? time.Value.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture) : null;
-
-    [GeneratedRegex("([0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}:[0-9]{2})(?:Z| UTC)")]
-    private static partial Regex Universal();
 
     // A version or a tag may look like a day, so the word before it must fit.
     [GeneratedRegex(@"(?<=\b(?:on|until|is from) )[0-9]{4}-[0-9]{2}-[0-9]{2}(?=$|[.,]( |$))")]

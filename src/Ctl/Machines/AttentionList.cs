@@ -33,7 +33,8 @@ internal static class AttentionList
         // RestoreNotice reports a restored server, and is up to date the moment that the schedules are resumed.
         foreach (var item in items.Where(item => item.Alert?.Kind is not "server-restored"))
         {
-            listing.Say($"{item.Who}: {item.Cause} {item.Detail}".TrimEnd());
+            var line = $"{item.Who}: {item.Cause} {item.Detail}".TrimEnd();
+            listing.Say(TimeWords.ReplaceUniversal(line, at => Times.Exact(at, TimeForm.Minute)));
             if (item.Operation is { } task)
             {
                 listing.SayWhole($"  To see the cause: nannyctl task {task}");

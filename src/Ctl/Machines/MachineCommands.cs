@@ -30,7 +30,7 @@ internal static class MachineCommands
     public static Command Build()
     {
         var machines = new MachineOptions(isNeeded: false) { WithSpares = true };
-        var command = machines.AddTo(new("machines", "List hosts, containers, VMs and other machines.") { Listing.Option });
+        var command = machines.AddTo(new("machines", "List nodes, containers, VMs and other machines.") { Listing.Option });
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
             Answer<AgentRow>[] rows = [.. (await machines.Read(parsed, server, cancellation)).Select(machine => machine.Answer)];

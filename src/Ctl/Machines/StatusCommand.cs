@@ -17,7 +17,7 @@ internal static class StatusCommand
     {
         var command =
             new Command("status",
-                "Show the Overview: what has failed, what needs updates or a restart, and what runs.") { Listing.Option };
+                "Show the Overview: what has failed, what needs updates or a reboot, and what runs.") { Listing.Option };
         command.Aliases.Add("overview");
         command.SetAction((parsed, cancellation) => CommandLine.Run(parsed, async server =>
         {
@@ -43,6 +43,9 @@ internal static class StatusCommand
             var campaigns = (await server.List<CampaignView>("api/campaigns", cancellation))
                 .Where(campaign => campaign.Value.Status is not (CampaignStatus.Completed or CampaignStatus.Aborted)).ToArray();
             var listing = Listing.For(parsed);
+
+            // First, because everything below may come from data that has gone back in time.
+            await RestoreNotice.Write(server, listing, cancellation);
             if (listing.IsTable)
             {
                 await AttentionList.Write(server, listing, cancellation);
@@ -57,7 +60,6 @@ internal static class StatusCommand
                 WriteRow(listing, new(status, [.. troubled], rollbacks, tasks.Count, campaigns.Length, DateTimeOffset.UtcNow));
             }
 
-            await RestoreNotice.Write(server, listing, cancellation);
             return ExitCodes.Done;
         }));
         return command;

@@ -85,7 +85,7 @@ internal static class RollbackCommand
         var undone = point.Undoes;
         if (undone.Count > 0)
         {
-            lines.Add("These updates will be reverted:");
+            lines.Add("The guest loses these updates:");
             lines.AddRange(undone.Take(NamedInQuestion).Select(package => $"  {package}"));
         }
 

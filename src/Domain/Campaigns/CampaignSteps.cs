@@ -277,7 +277,7 @@ internal static partial class CampaignSteps
         if (seen is null || seen.At <= node.Since || !seen.IsFresh(now) || !isKnown)
         {
             return AfterDeadline(campaign, node, seen?.RebootReason
-                ?? $"{node.Node} has not said since its update whether it needs a reboot.", now);
+                ?? $"{node.Node} hasn't reported yet whether its update needs a reboot.", now);
         }
 
         if (CephSteps.RestartsDaemons(campaign, seen, picture))

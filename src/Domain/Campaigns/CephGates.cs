@@ -44,7 +44,7 @@ internal static class CephGates
 
         if (!seen.HasAnswered(now))
         {
-            return isHealthy ? Wait($"{seen.Node} has not said yet whether Ceph's daemons there may stop.") : health;
+            return isHealthy ? Wait($"{seen.Node} hasn't reported yet whether its Ceph daemons can be stopped.") : health;
         }
 
         if (seen.CephProblem is not { } problem)

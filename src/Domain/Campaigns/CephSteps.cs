@@ -135,7 +135,7 @@ internal static class CephSteps
 
         if (seen is null || !seen.HasAnswered(now) || seen.TakeDownAt <= node.Since)
         {
-            return $"{node.Node} has not said yet whether its daemons of Ceph are up.";
+            return $"{node.Node} hasn't reported yet whether its Ceph daemons are up.";
         }
 
         if (seen.Ceph is null)

@@ -213,7 +213,7 @@ internal static class Draining
     {
         if (!HasListed(node, seen, now))
         {
-            return $"{node.Node} has not said since which guests it has.";
+            return $"{node.Node} hasn't reported its current guests yet.";
         }
 
         var gone = node.Guests!.Where(isMeant).Select(move => move.Vmid).ToHashSet();

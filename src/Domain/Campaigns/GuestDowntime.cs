@@ -113,7 +113,7 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
         var sentences = guests.GroupBy(guest => guest.Kind).OrderBy(alike => alike.Key).Select(
             alike => alike.Key is DowntimeKind.WholeRestart && alike.First().Seconds is null
                 ? $"{Wording.Count(alike.Count(), "guest is", "guests are")} down while you work on the node."
-                : Sentence(alike.Key, alike.Count()));
+                : Sentence(alike.Key, alike.Count()) + NameIfFew(alike));
         return string.Join(' ', sentences);
     }
 
@@ -133,16 +133,23 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
         return $" (up to {bytes} are copied, at an assumed {MoveCopy.MebibytesPerSecond} MiB/s)";
     }
 
+    private static string? NameIfFew(IGrouping<DowntimeKind, GuestDowntime> guests)
+    {
+        const int MostNamed = 3;
+        var names = guests.Select(guest => PrintableText.Line(guest.Name ?? $"{guest.Vmid}", 64));
+        return guests.Key is DowntimeKind.WholeRestart && guests.Count() <= MostNamed ? $": {string.Join(", ", names)}." : ".";
+    }
+
     private static string Sentence(DowntimeKind kind, int count) => (kind, count) switch
     {
-        (DowntimeKind.WholeRestart, 1) => $"1 guest is down for about {RestartMinutes} minutes.",
-        (DowntimeKind.WholeRestart, _) => $"{count} guests are down for about {RestartMinutes} minutes.",
-        (DowntimeKind.MovedTwice, 1) => "1 container goes down twice.",
-        (DowntimeKind.MovedTwice, _) => $"{count} containers go down twice.",
-        (DowntimeKind.MovedOnce, 1) => "1 container goes down once.",
-        (DowntimeKind.MovedOnce, _) => $"{count} containers go down once.",
-        (DowntimeKind.None, 1) => "1 VM keeps running.",
-        (DowntimeKind.None, _) => $"{count} VMs keep running.",
-        _ => $"The downtime of {Wording.Count(count, "guest")} is not known.",
+        (DowntimeKind.WholeRestart, 1) => $"1 guest is down for about {RestartMinutes} minutes",
+        (DowntimeKind.WholeRestart, _) => $"{count} guests are down for about {RestartMinutes} minutes",
+        (DowntimeKind.MovedTwice, 1) => "1 container goes down twice",
+        (DowntimeKind.MovedTwice, _) => $"{count} containers go down twice",
+        (DowntimeKind.MovedOnce, 1) => "1 container goes down once",
+        (DowntimeKind.MovedOnce, _) => $"{count} containers go down once",
+        (DowntimeKind.None, 1) => "1 VM keeps running",
+        (DowntimeKind.None, _) => $"{count} VMs keep running",
+        _ => $"The downtime of {Wording.Count(count, "guest")} is not known",
     };
 }

@@ -380,7 +380,7 @@ public static class GuestMoves
     private static string? Unanswered(NodePicture node, GuestPicture guest, DateTimeOffset now) => node switch
     {
         { AnswersTakeDown: false } => null,
-        _ when !node.HasAnswered(now) || guest.Route is null => $"{node.Node} has not said yet where Proxmox VE would let its guests go.",
+        _ when !node.HasAnswered(now) || guest.Route is null => $"{node.Node} hasn't reported yet where its guests can be migrated.",
         _ when guest.Route.Problem is { } problem => $"It is not known where {Named(guest)} could go: {problem}",
         _ => null,
     };

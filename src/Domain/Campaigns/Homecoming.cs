@@ -37,7 +37,7 @@ internal static class Homecoming
             // After a restart of the server nothing may be known of where they are.
             if (picture.Find(node.Node) is not { Guests: not null } seen || !IsSince(seen, node, now))
             {
-                return AfterDeadline(campaign, node, $"{node.Node} has not said since which guests it has.", now);
+                return AfterDeadline(campaign, node, $"{node.Node} hasn't reported its current guests yet.", now);
             }
 
             Found[] all = [.. node.Guests!.Select(move => Find(move, node, picture, now))];

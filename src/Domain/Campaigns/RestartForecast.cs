@@ -96,7 +96,7 @@ public sealed record RestartForecast(RestartOutlook Outlook, IReadOnlyList<strin
 
         if (plan.RebootRequired is null)
         {
-            return Said(RestartOutlook.Unknown, "Reboot not known", ["the node has not said whether it needs one"]);
+            return Said(RestartOutlook.Unknown, "Reboot not known", ["the node hasn't reported whether it needs one"]);
         }
 
         if (!areAllKnown)

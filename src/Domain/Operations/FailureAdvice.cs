@@ -131,8 +131,9 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
                 "The error details list them. Hold that update. If you want the removal, install it on the machine by hand."),
         ["would-change-excluded"] = new("has updates that would change held packages",
             "Release the hold, or skip the updates that need these packages."),
-        ["packages-failed"] = new("still lacks some of the updates", "The error details say which updates failed.", FailureHelp.CheckAgain),
-        ["security-left-open"] = new("still lacks security updates that can't be installed",
+        ["packages-failed"] = new(
+            "could not install some of its updates", "The error details say which updates failed.", FailureHelp.CheckAgain),
+        ["security-left-open"] = new("has security updates that can't be installed",
             "The other updates are installed. Read the error details, find out what blocks these, or install all updates.",
             FailureHelp.CheckAgain)
         {
@@ -142,7 +143,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             "Find the cause on the machine: journalctl -u NAME. Often its configuration was changed while it ran.", FailureHelp.CheckAgain),
         ["sandbox"] = new("is a container in which pacman's sandbox does not work", "Put DisableSandbox into its /etc/pacman.conf."),
         ["plan-changed"] = new(
-            "has other updates now than those that were listed", "Nothing was changed. Review the new list.", FailureHelp.CheckAgain),
+            "was not updated, because its pending updates changed after they were listed", "Review the new list, and install again.",
+            FailureHelp.CheckAgain),
         ["no-advisories"] = new("has no repository that says which updates are for security", "Install all updates instead."),
         ["unsupported-option"] = new("has a package manager that does not support this option", "Try again without the option."),
         ["unsupported"] = new("has no package manager of the expected kind", "Choose its OS family: \"Edit\" on its page.")
@@ -330,7 +332,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             Note = "The other Compose projects keep their updates.",
         },
         ["probe-failed"] = new("failed its health checks after its update, and was not rolled back",
-            "Fix it, or open its page to roll it back or accept its state. Until then schedules skip it.",
+            "Open its page, which offers a repair if one is possible. Otherwise fix it or accept its state. Until then schedules skip it.",
             FailureHelp.CheckAgain)
         {
             Note = "In a terminal, the choices are `nannyctl rollback` and `nannyctl accept`.",
@@ -342,7 +344,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             Note = "Only the machine and its alert have this code. The update's task ends with `probe-failed`.",
         },
         ["still-worse"] = new("was skipped, because it is still unhealthy since an earlier update",
-            "Fix it, or open its page to roll it back or accept its state.", FailureHelp.CheckAgain),
+            "Open its page, which offers a repair if one is possible. Otherwise fix it or accept its state.", FailureHelp.CheckAgain),
         ["worse-after-restart"] = new("failed its health checks after its reboot",
             "Fix what the health checks found. If an update is the cause, its page offers the snapshot from before.", FailureHelp.RunChecks),
         ["worse-after-run"] = new("fails its health checks since a run changed other guests",
@@ -361,7 +363,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         {
             Note = "Something in it would not come back by itself.",
         },
-        ["rollback-failed"] = new("could not be rolled back", "Read the error details. Its page offers a backup, if there is one.")
+        ["rollback-failed"] = new("could not be rolled back or restored",
+            "Fix the cause in the error details and try again, or restore the guest in Proxmox VE.")
         {
             Note = "The message says what state the guest is in. After a partial rollback, it has the commands that finish it.",
         },

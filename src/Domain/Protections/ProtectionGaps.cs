@@ -175,6 +175,17 @@ public static class ProtectionGaps
             return null;
         }
 
+        // Neither another storage nor another method helps against FUSE.
+        if (guest.NoBackup?.Contains("FUSE", StringComparison.Ordinal) is true)
+        {
+            string[] fixes =
+            [
+                "Turn FUSE off under the container's Options → Features, if it doesn't need it.",
+                "Or have a Proxmox Backup Server verify its daily backups. The method snapshot-or-backup then uses the latest one.",
+            ];
+            return new("it may use FUSE, and a snapshot or backup can freeze such a container permanently", [], fixes);
+        }
+
         var causes = new List<string>();
         var alternatives = new List<ProtectionChoice>();
         var repairs = new List<string>();

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -153,7 +154,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
         IEnumerable<string> Called(IGrouping<TargetStatus, RunTarget> alike) => (alike.Key, run.Schedule.Action) switch
         {
             (TargetStatus.Succeeded, ScheduleAction.Check) => [$"{alike.Count()} checked"],
-            (TargetStatus.Succeeded, ScheduleAction.Reboot) => [$"{alike.Count()} restarted"],
+            (TargetStatus.Succeeded, ScheduleAction.Reboot) => [$"{alike.Count()} rebooted"],
             (TargetStatus.Succeeded, _) => Installed(alike.ToLookup(RunMachines.ResultOf)),
             _ => [$"{alike.Count()} {alike.Key}".ToLowerInvariant()],
         };
@@ -167,8 +168,8 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
         [
             (results[TargetResult.Updated].Count(), "updated"),
             (withoutUpdates.Count(target => target.WasRebooted), "rebooted"),
-            (withoutUpdates.Count(target => !target.WasRebooted), "had nothing"),
-            (held.Length, $"{(held.Length is 1 ? "has" : "have")} {held.Sum(target => target.Held)} held"),
+            (withoutUpdates.Count(target => !target.WasRebooted), "already up to date"),
+            (held.Length, $"with {Wording.Count(held.Sum(target => target.Held), "update")} on hold"),
             (results[TargetResult.Worse].Count(), "became unhealthy"),
             (results[TargetResult.RolledBack].Count(), "rolled back"),
         ];

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -79,6 +80,14 @@ public sealed record ScheduleBook
         }
 
         return this with { Answers = answers };
+    }
+
+    /// <summary>Returns the zone for times in notifications: the server's, or if that is UTC, the one that all schedules share.</summary>
+    public TimeZoneInfo ChooseZone(TimeZoneInfo ofServer)
+    {
+        var zones = Schedules.Where(schedule => OneTime.Parse(schedule.When) is null).Select(schedule => schedule.TimeZone).Distinct();
+        var isUnset = ofServer.HasSameRules(TimeZoneInfo.Utc);
+        return isUnset && zones.ToArray() is [var only] ? Zones.FindStored(only) ?? ofServer : ofServer;
     }
 
     /// <summary>Finds a schedule; null when there is none of this name.</summary>

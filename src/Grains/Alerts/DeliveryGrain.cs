@@ -8,6 +8,7 @@ using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.History;
+using NannyOrleans.Grains.Schedules;
 using Orleans.Concurrency;
 
 namespace NannyOrleans.Grains.Alerts;
@@ -22,7 +23,7 @@ public interface IMessageSender
     Dictionary<string, string> MarkSecrets(StoredTarget target);
 
     /// <summary>Tries a message once in its form, for 20 seconds at most.</summary>
-    Task<SendResult> Send(StoredTarget target, Message message);
+    Task<SendResult> Send(StoredTarget target, Message message, TimeZoneInfo zone);
 }
 
 /// <summary>Knows whether the database can be written.</summary>
@@ -121,7 +122,7 @@ internal sealed partial class DeliveryGrain(
         testsUnderWay++;
         try
         {
-            var result = await Send(target, WordsFor(target).Test(NewId(), person, clock.GetUtcNow()));
+            var result = await Send(target, WordsFor(target, await ReadZone()).Test(NewId(), person, clock.GetUtcNow()));
             await Store(state => state.Tested(result, MarkOf(target), clock.GetUtcNow()), isNews: true);
             return result;
         }
@@ -135,8 +136,22 @@ internal sealed partial class DeliveryGrain(
     private static string MarkOf(StoredTarget target) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(target.Sealed)).AsSpan(0, 8));
 
-    private MessageWords WordsFor(StoredTarget target) =>
-        MessageWords.Of(target.Shown.Dashboard, Environment.MachineName, clock.LocalTimeZone);
+    private static MessageWords WordsFor(StoredTarget target, TimeZoneInfo zone) =>
+        MessageWords.Of(target.Shown.Dashboard, Environment.MachineName, zone);
+
+    // Schedules that can't be read must not hold back any alert.
+    private async Task<TimeZoneInfo> ReadZone()
+    {
+        try
+        {
+            return (await GrainFactory.Book().Get()).ChooseZone(clock.LocalTimeZone);
+        }
+        catch (Exception failure)
+        {
+            LogNotSent(failure);
+            return clock.LocalTimeZone;
+        }
+    }
 
     // A test runs beside a tick. So writes wait for each other, and each decides on the state that the one before has left.
     private Task Store(Func<Delivery, Delivery> decide, bool isNews = false)
@@ -165,7 +180,7 @@ internal sealed partial class DeliveryGrain(
         if (target.Shown.Kind is not "proxmox" && room.IsFull && unstored.IsDue(target.Id) && rules.Any(rule => rule.Matches(alert)))
         {
             var id = NewId();
-            unstored.Record(target.Id, await sender.Send(target, Message.Of(id, [alert with { Id = id }])));
+            unstored.Record(target.Id, await sender.Send(target, Message.Of(id, [alert with { Id = id }]), clock.LocalTimeZone));
         }
     }
 
@@ -262,15 +277,16 @@ internal sealed partial class DeliveryGrain(
         }
     }
 
-    private Task<SendResult> Send(StoredTarget target, Message message)
+    private async Task<SendResult> Send(StoredTarget target, Message message)
     {
+        var zone = await ReadZone();
         if (target.Shown.Kind is "proxmox")
         {
-            var shown = WordsFor(target).ForPeople(message, ThroughProxmox.MostBytes);
-            return new ThroughProxmox(GrainFactory, clock).Send(target.Shown, shown);
+            var shown = WordsFor(target, zone).ForPeople(message, ThroughProxmox.MostBytes);
+            return await new ThroughProxmox(GrainFactory, clock).Send(target.Shown, shown);
         }
 
-        return sender.Send(target, message);
+        return await sender.Send(target, message, zone);
     }
 
     private async Task<Message> DigestOf(NotificationRule rule, DateTimeOffset from, DateTimeOffset now)

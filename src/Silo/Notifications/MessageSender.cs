@@ -58,13 +58,13 @@ internal sealed class MessageSender(AuditKey key, TimeProvider clock) : IMessage
             field => field.Key, field => Convert.ToHexString(HMACSHA256.HashData(markingKey, Encoding.UTF8.GetBytes(field.Value!))));
     }
 
-    public async Task<SendResult> Send(StoredTarget target, Message message)
+    public async Task<SendResult> Send(StoredTarget target, Message message, TimeZoneInfo zone)
     {
         try
         {
             var whole = Open(target);
             var needsReceipt = NeedsReceipt(target);
-            return await Task.Run(() => Try(whole, message, needsReceipt));
+            return await Task.Run(() => Try(whole, message, zone, needsReceipt));
         }
         catch (Exception failure) when (failure is CryptographicException or FormatException or JsonException)
         {
@@ -117,10 +117,10 @@ internal sealed class MessageSender(AuditKey key, TimeProvider clock) : IMessage
         }
     }
 
-    private async Task<SendResult> Try(NotificationTarget target, Message message, bool needsReceipt)
+    private async Task<SendResult> Try(NotificationTarget target, Message message, TimeZoneInfo zone, bool needsReceipt)
     {
         using var limit = new CancellationTokenSource(AnswerTimeout, clock);
-        var words = MessageWords.Of(target.Dashboard, Environment.MachineName, clock.LocalTimeZone);
+        var words = MessageWords.Of(target.Dashboard, Environment.MachineName, zone);
         SendResult result;
         if (target.Kind is "mail" or "sendmail")
         {

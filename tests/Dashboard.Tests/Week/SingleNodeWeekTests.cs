@@ -22,7 +22,7 @@ public sealed class SingleNodeWeekTests
     private ILocator Headline => tab.Page.Locator(".fleet-state .headline");
 
     [Fact]
-    public async Task Only_the_approval_the_outage_and_one_report_reach_the_owner()
+    public async Task Only_the_approval_and_the_outage_reach_the_owner()
     {
         Assert.SkipUnless(File.Exists(Chromium.Path), "A browser needs the Debian package chromium-headless-shell.");
         var limit = (float)Waiting.Limit.TotalMilliseconds;
@@ -91,6 +91,9 @@ public sealed class SingleNodeWeekTests
         await Expect(tab.Page.Locator(".machine-tile", new() { HasText = "pihole" })).ToContainTextAsync("scheduled for Sunday 03:00");
         await Inspect("scheduled");
         await tab.Page.ScreenshotAsync(new() { Path = $"{Installation.Evidence}/manual/single-node-light.png" });
+        await Visit("/schedules");
+        await Inspect("automation");
+        await tab.Page.ScreenshotAsync(new() { Path = $"{Installation.Evidence}/manual/automation-light.png" });
         await Visit("/agents/pihole");
         await Inspect("scheduled-guest");
         foreach (var day in (int[])[2, 3, 4])
@@ -109,7 +112,7 @@ public sealed class SingleNodeWeekTests
         Assert.Matches("Approval needed: Update and reboot pve1 on Saturday .* at 03:00", request.Subject);
         Assert.Matches(@"8 guests are down for about \d+ minutes", request.TextBody);
 
-        await Follow(request, "Review the plan", "plan-email");
+        await Follow(request, "/schedules/hosts", "plan-email");
         await Expect(tab.Page.GetByRole(AriaRole.Main)).ToContainTextAsync("8 guests are down for about");
         await Inspect("approval");
         await Click("Approve");
@@ -137,18 +140,18 @@ public sealed class SingleNodeWeekTests
         Assert.Empty(ListNewEmails().Select(email => email.TextBody));
         await Play("guests", At(6, 3));
 
-        Assert.Contains("jellyfin is down", (await AwaitEmail()).Subject);
+        var outage = await AwaitEmail();
+        Assert.Contains("jellyfin is down", outage.Subject);
+        Assert.Contains($"({Chromium.Zone.Id})", outage.TextBody);
         await lab.SetClockTo(At(6, 4));
-        var report = await AwaitEmail();
-        Assert.Contains("jellyfin is down after Sunday's updates", report.Subject);
-        Assert.Matches("(?s)jellyfin.*port 8096.*caddy.*nginx.*pihole.*tzdata", report.TextBody);
         await lab.SetClockTo(At(6, 9));
         await AwaitHeadline("jellyfin is down");
         await Inspect("sunday");
+        Assert.Matches("(?s)jellyfin.*port 8096.*caddy.*nginx.*pihole.*tzdata", (await lab.Admin.Get("/api/last-report")).Body);
         Assert.Empty(ListNewEmails().Select(email => email.TextBody));
 
         // The first click is in the email, and the second one confirms.
-        await Follow(report, "Repair", "run-report");
+        await Follow(outage, "repair=true", "outage");
         var confirm = tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Roll back", Exact = true });
         await Expect(confirm).ToBeVisibleAsync();
         await Expect(tab.Page.Locator("main .note")).ToHaveCountAsync(1);
@@ -197,13 +200,13 @@ public sealed class SingleNodeWeekTests
         await tab.VisitStill("about:blank");
         await tab.Page.SetContentAsync(email.HtmlBody!);
         await Inspect(picture, isOurPage: false);
-        if (picture is "run-report")
+        if (picture is "outage")
         {
             var path = $"{Installation.Evidence}/manual/run-report-light.png";
             await tab.Page.Locator("body > *").First.ScreenshotAsync(new() { Path = path });
         }
 
-        var address = await tab.Page.GetByRole(AriaRole.Link, new() { Name = link }).GetAttributeAsync("href");
+        var address = await tab.Page.Locator($"a[href*='{link}']").First.GetAttributeAsync("href");
         await tab.Visit(address!);
     }
 

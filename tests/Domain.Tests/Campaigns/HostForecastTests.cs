@@ -47,8 +47,8 @@ public sealed class HostForecastTests
         (int, int?)[] seconds = [(105, null), (103, 300), (100, 120), (101, 120), (104, 60), (102, 0)];
         Assert.Equal(seconds, forecast.Guests!.Select(guest => (guest.Vmid.Value, guest.Seconds)));
         Assert.Equal(
-            "The downtime of 1 guest is not known. 1 guest is down for about 5 minutes. 2 containers go down twice. "
-            + "1 container goes down once. 1 VM keeps running.",
+            $"The downtime of 1 guest is not known. 1 guest is down for about 5 minutes: {Seen.Guest(103).Name}. "
+            + "2 containers go down twice. 1 container goes down once. 1 VM keeps running.",
             forecast.Downtime);
         Assert.StartsWith("The downtime is not known",
             Of(Order, picture.With("pve1", node => node with { Guests = null }), [Kernel]).Downtime);

@@ -41,6 +41,20 @@ public sealed class ProtectionGapTests
     }
 
     [Fact]
+    public void A_container_with_FUSE_is_not_told_to_move_its_disk_or_to_use_a_backup()
+    {
+        const string Fuse = "it may use FUSE, and a backup can freeze such a container permanently";
+        var guest = Container(Fuse, WithNas);
+        guest = guest with { Guest = guest.Guest! with { Seen = guest.Guest.Seen with { NoBackup = Fuse } } };
+
+        var advice = string.Join(' ', ProtectionGaps.Of(Snapshot, asked: null, guest)!.Choices.Select(choice => choice.Text));
+
+        Assert.Contains("Turn FUSE off", advice);
+        Assert.Contains("verify its daily backups", advice);
+        Assert.DoesNotContain("LVM-thin", advice);
+    }
+
+    [Fact]
     public void A_guest_without_a_job_or_a_local_storage_is_offered_another_storage()
     {
         var target = Container(OnDir, WithNas);

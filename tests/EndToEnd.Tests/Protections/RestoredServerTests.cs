@@ -39,7 +39,7 @@ public sealed class RestoredServerTests
         Assert.DoesNotContain(planned, await lab.Ctl("status"));
 
         const string Notice = "restored from its backup";
-        Assert.Contains(Notice, await lab.Ctl("status"));
+        Assert.Contains(Notice, (await lab.Ctl("status")).Split('\n')[0]);
         Assert.Contains(Notice, await lab.Ctl("schedule", "list"));
         Assert.Contains(Notice, await lab.Server.Page("/"));
         Assert.Contains(Notice, await lab.Server.Page("/schedules"));

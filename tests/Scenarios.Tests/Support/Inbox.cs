@@ -29,7 +29,7 @@ internal sealed class Inbox : IMessageSender
 
     public Dictionary<string, string> MarkSecrets(StoredTarget target) => [];
 
-    public Task<SendResult> Send(StoredTarget target, Message message)
+    public Task<SendResult> Send(StoredTarget target, Message message, TimeZoneInfo zone)
     {
         Tried.Enqueue(message);
         if (Refuses(message) is { } refusal)

@@ -162,7 +162,7 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, FullRelea
 
     /// <summary>Earlier releases counted a machine as updated also when it had nothing to install.</summary>
     private static string AllAsUpdated(string text) => Regex.Replace(
-        text, @"(\d+) updated, (\d+) had nothing",
+        text, @"(\d+) updated, (\d+) already up to date",
         both => $"{Convert.ToInt32(both.Groups[1].Value, 10) + Convert.ToInt32(both.Groups[2].Value, 10)} updated");
 
     /// <summary>What is not there any more or says something else. There may be more than there was.</summary>
@@ -172,6 +172,7 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, FullRelea
         (JsonValue, JsonValue) when Advice().IsMatch(path) => [],
         (JsonValue, JsonValue) when RunInWords().IsMatch(path)
             && $"{then}".Replace(" patched", " updated") == AllAsUpdated($"{now}") => [],
+        (JsonValue, JsonValue) when RunInWords().IsMatch(path) && $"{then}".Replace("had nothing", "already up to date") == $"{now}" => [],
         (JsonObject fields, JsonObject others) => fields.Where(field => !Withdrawn().IsMatch($"{path}.{field.Key}"))
             .SelectMany(field => others.ContainsKey(field.Key)
                 ? Lost(field.Value, others[field.Key], $"{path}.{field.Key}")

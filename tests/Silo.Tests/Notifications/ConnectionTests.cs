@@ -96,7 +96,7 @@ public sealed class ConnectionTests
         }
 
         Task<SendResult> Send(NotificationTarget fields) =>
-            sender.Send(sender.Seal(fields, new("1", new(), null, string.Empty, 0)).Value!, Hello);
+            sender.Send(sender.Seal(fields, new("1", new(), null, string.Empty, 0)).Value!, Hello, TimeZoneInfo.Utc);
     }
 
     [Fact]

@@ -93,7 +93,7 @@ public sealed class SenderAnswerTests : IDisposable
         var delivered = new List<bool>();
         foreach (var target in new[] { released, savedAgain, moved, movedAndSavedAgain })
         {
-            var sending = sender.Send(target, new("1", AlertLevel.Error, "title", ["line"], "/", []));
+            var sending = sender.Send(target, new("1", AlertLevel.Error, "title", ["line"], "/", []), TimeZoneInfo.Utc);
             var result = await Answer(sending, "Connection: close\r\nContent-Length: 0", []);
             delivered.Add(result.Delivered);
         }
@@ -120,7 +120,7 @@ public sealed class SenderAnswerTests : IDisposable
     private Task<SendResult> Send(NotificationTarget target)
     {
         var stored = sender.Seal(target with { Dashboard = "https://nanny.example.org" }, new("1", new(), null, string.Empty, 0));
-        return sender.Send(stored.Value!, new("1", AlertLevel.Error, "title", ["line"], "/", []));
+        return sender.Send(stored.Value!, new("1", AlertLevel.Error, "title", ["line"], "/", []), TimeZoneInfo.Utc);
     }
 
     private Task<SendResult> Post(string kind, string headers, byte[] body) =>

@@ -20,7 +20,8 @@ internal static class UpdateWords
         { UpdateStatus: "up-to-date", Facets.Restart.NeedsRestart: true } =>
             "All updates are installed. Outdated libraries are still in use.",
         { UpdateStatus: "up-to-date" } => "No updates are pending.",
-        { UpdateStatus: "pending" } => $"It lacks {Show.Count(row.PendingUpdates ?? 0, "update")}. The next check lists the packages.",
+        { UpdateStatus: "pending" } =>
+            $"{Show.Count(row.PendingUpdates ?? 0, "update is", "updates are")} pending. The next check lists the packages.",
         { Facets.Packages.Code: FacetCode.NoFixes } => "Fixes can't arrive, so an empty list says nothing.",
         { Facets.Packages.Code: FacetCode.ReleaseEnded } => "Its release gets no more updates.",
         { Status: "stopped" } => "Not checked: it is stopped.",

@@ -119,7 +119,7 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
         }
 
         var partlyFrozen = run.Freeze is { } freeze ? $". {freeze.Text}" : null;
-        var machines = Show.Count(run.Targets, run.Action is ScheduleAction.Campaign ? "host" : "machine");
+        var machines = Show.Count(run.Targets, run.Action is ScheduleAction.Campaign ? "node" : "machine");
         if (run is { Targets: 0, Unaffected: > 0 })
         {
             machines = $"{Show.Number(run.Unaffected)} with nothing to fix now";

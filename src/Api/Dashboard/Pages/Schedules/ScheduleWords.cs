@@ -158,7 +158,7 @@ internal static class ScheduleWords
 
     public static string Size(ComingRun run)
     {
-        var noun = run.Action switch { ScheduleAction.PatchGuests => "guest", ScheduleAction.Campaign => "host", _ => "machine" };
+        var noun = run.Action switch { ScheduleAction.PatchGuests => "guest", ScheduleAction.Campaign => "node", _ => "machine" };
         var size = run.Targets is 0
             ? $"no {noun}s"
             : $"{Show.Count(run.Targets, noun)}, about {Show.Number(Math.Max(1, run.Minutes))} min";
@@ -190,7 +190,7 @@ internal static class ScheduleWords
         (_, TargetResult.Worse) => ("became unhealthy", Mood.Bad),
         (_, TargetResult.RolledBack) => ("rolled back", Mood.Bad),
         (_, TargetResult.Held) => ("updates held", Mood.Warning),
-        (_, TargetResult.NothingToInstall) => ("had nothing", Mood.Neutral),
+        (_, TargetResult.NothingToInstall) => ("already up to date", Mood.Neutral),
         (TargetStatus.Succeeded, _) => ("done", Mood.Good),
         (TargetStatus.Failed, _) => ("failed", Mood.Bad),
         (TargetStatus.Running, _) => ("running", Mood.Busy),
