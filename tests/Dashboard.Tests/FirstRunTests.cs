@@ -108,7 +108,7 @@ public sealed class FirstRunTests
         await page.GetByLabel("Reboot on Sundays when needed").UncheckAsync();
         await page.GetByLabel("Time of the security updates").FillAsync("02:30");
         await Press("Save");
-        await Expect(page.GetByRole(AriaRole.Alert)).ToContainTextAsync("would overlap with the schedule guests");
+        await Expect(page.GetByRole(AriaRole.Alert)).ToContainTextAsync("would overlap with that of the weekly update");
         await DashboardPageTests.Inspect(tab, "automation-conflict", Look.Light, Look.DarkPhone);
         await page.GetByLabel("Time of the security updates").FillAsync("00:30");
         await Press("Save");

@@ -156,8 +156,15 @@ internal sealed class Automation
             rival ??= Setup.FindRival(usual[Setup.Guests], custom, who);
         }
 
-        var advice = rival is { Enabled: false } ? " That schedule is disabled, so enable or delete it." : null;
-        return rival is null ? null : $"This isn't offered here, because you manage it with your own schedule '{rival.Name}'.{advice}";
+        if (rival is null)
+        {
+            return null;
+        }
+
+        var isNarrow = rival.Filter is not null || rival.Groups.Count > 0;
+        var others = isNarrow ? " For the machines that it doesn't select, press New schedule." : null;
+        var advice = rival.Enabled ? others : " That schedule is disabled, so enable or delete it.";
+        return $"This isn't offered here, because it could overlap with your own schedule '{rival.Name}'.{advice}";
     }
 
     private AutomationTimes ReadTimes()

@@ -106,7 +106,9 @@ internal static class AutomationEndpoints
                     && (planned.Edits(other) || await previews.ShareMachines(own, other, plan.Book)))
                 {
                     var name = who.Sees(other) ? $"the schedule {other.Name}" : "a schedule of other clusters";
-                    var overlap = $"The schedule {own.Name} ({Describe(first)}) would overlap with {name} ({Describe(second)}).";
+                    name = planned.Edits(other) ? AutomationPart.All.First(part => part.Name == other.Name).Title : name;
+                    var overlap = $"The maintenance window of {change.Part.Title} ({Describe(first)}) would overlap with that of {name} "
+                        + $"({Describe(second)}).";
                     var involvesFixes = own.Name is NightlyNodeRuns.Name || (other.Name is NightlyNodeRuns.Name && planned.Edits(other));
                     var hint = involvesFixes ? " The nodes' fixes move with the guests' security updates, two hours before them." : null;
                     plan.Errors.TryAdd(change.Part.TimeField, [$"{overlap} Move one of them.{hint}"]);

@@ -9,6 +9,7 @@ using NannyOrleans.Contracts.Freezes;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -65,6 +66,10 @@ internal static class PauseEndpoints
             notice.Say(book.PausedBy is null ? null : "All schedules were paused already.");
             await grains.Book().Pause(who.Name);
         }
+        else if (book.PausedBy is RestoreState.Pauser)
+        {
+            return new Refusal("paused", "The schedules are paused since the server was restored. Resume them first.").ToResult()!;
+        }
         else if (FindFreeze(book) is null && book.Freezes.Any(freeze => freeze.Name is FreezeName))
         {
             return new Refusal("name-taken", $"The freeze '{FreezeName}' has been limited to some machines. Delete it first.").ToResult()!;
@@ -77,6 +82,12 @@ internal static class PauseEndpoints
             var freeze = await spec.Read(errors, FreezeName, new(), await grains.ReadGroups(), who, grains, new HashSet<string>(), clock);
             if (errors.Count > 0)
             {
+                // The errors of a freeze are about fields that a pause doesn't have.
+                if (!errors.ContainsKey("time_zone"))
+                {
+                    errors = new() { ["until"] = ["Enter a complete date that is today or later."] };
+                }
+
                 return Problems.Invalid(errors);
             }
 
@@ -86,7 +97,9 @@ internal static class PauseEndpoints
             }
 
             note.Detail = $"until {until} ({freeze.TimeZone})";
-            notice.Say(book.PausedBy is null ? null : "The earlier pause has no end, so the schedules stay paused until you resume them.");
+
+            // Second, so that nothing runs in between.
+            await grains.Book().Pause(null);
         }
 
         await ticks.Now();

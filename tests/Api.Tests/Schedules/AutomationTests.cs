@@ -94,9 +94,9 @@ public sealed class AutomationTests(OwnFleet own) : IClassFixture<OwnFleet>, IAs
     }
 
     [Theory]
-    [InlineData("""{"nightly_when":"02:30"}""", "nightly_when", "would overlap with the schedule guests (Sunday 03:00 to 07:00)")]
-    [InlineData("""{"weekly_when":"Saturday 05:00"}""", "weekly_when", "would overlap with the schedule hosts")]
-    [InlineData("""{"node_when":"last Friday at 22:00"}""", "node_when", "would overlap with the schedule node-security")]
+    [InlineData("""{"nightly_when":"02:30"}""", "nightly_when", "that of the weekly update (Sunday 03:00 to 07:00)")]
+    [InlineData("""{"weekly_when":"Saturday 05:00"}""", "weekly_when", "that of the node update")]
+    [InlineData("""{"node_when":"last Friday at 22:00"}""", "node_when", "that of the nodes' security fixes")]
     [InlineData("""{"weekly_when":"daily 03:00"}""", "weekly_when", "must be weekly")]
     [InlineData("""{"weekly_when":"sun 03:00 Asia/Tokyo"}""", "weekly_when", "time_zone")]
     [InlineData("""{"node_when":""}""", "node_when", "weekly or monthly")]
@@ -191,6 +191,8 @@ public sealed class AutomationTests(OwnFleet own) : IClassFixture<OwnFleet>, IAs
         await SetUp();
         var monday = $"{fleet.Now.AddDays(6):yyyy-MM-dd}";
         (await Admin.Send("PUT", "/api/pause?until=2001-01-01")).NamesField("until");
+        (await Admin.Send("PUT", "/api/pause?until=")).NamesField("until");
+        await fleet.Ctl("schedule", "pause");
 
         Assert.Contains("Automatic updates are paused until ", await fleet.Ctl("schedule", "pause", "--until", monday));
 

@@ -153,7 +153,7 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, FullRelea
     private static partial Regex Withdrawn();
 
     /// <summary>Advice for people. It follows from the kind and code, and each release has its own words for it.</summary>
-    [GeneratedRegex(@"^alerts \w+\.cure$")]
+    [GeneratedRegex(@"^(alerts \w+|\S+ \S*\.(failure|reason))\.cure$")]
     private static partial Regex Advice();
 
     /// <summary>A run's counts as a sentence for people, which says "updated" where 990dc8d said "patched".</summary>
@@ -172,7 +172,8 @@ public sealed partial class ReleasedDataTests(SharedPostgres postgres, FullRelea
         (JsonValue, JsonValue) when Advice().IsMatch(path) => [],
         (JsonValue, JsonValue) when RunInWords().IsMatch(path)
             && $"{then}".Replace(" patched", " updated") == AllAsUpdated($"{now}") => [],
-        (JsonValue, JsonValue) when RunInWords().IsMatch(path) && $"{then}".Replace("had nothing", "already up to date") == $"{now}" => [],
+        (JsonValue, JsonValue) when RunInWords().IsMatch(path)
+            && $"{then}".Replace("had nothing", "already up to date") == $"{now}" => [],
         (JsonObject fields, JsonObject others) => fields.Where(field => !Withdrawn().IsMatch($"{path}.{field.Key}"))
             .SelectMany(field => others.ContainsKey(field.Key)
                 ? Lost(field.Value, others[field.Key], $"{path}.{field.Key}")

@@ -106,7 +106,8 @@ internal sealed class GlanceRows(TimeZoneInfo zone)
     private GlanceRow? OfNext(ScheduleView schedule)
     {
         var page = PageOf(schedule);
-        if (schedule.Current is { Status: RunStatus.AwaitingApproval or RunStatus.Ready or RunStatus.Planning } open)
+        if (schedule.Frozen is null
+            && schedule.Current is { Status: RunStatus.AwaitingApproval or RunStatus.Ready or RunStatus.Planning } open)
         {
             var waits = open.Status is RunStatus.AwaitingApproval;
             var words = waits ? "waits for approval" : ScheduleWords.State(open).Word.ToLowerInvariant();
