@@ -439,7 +439,7 @@ warn_of_services_left() {
     fi
     [ -s "$notes.left" ] || return 0
     awk -F '\t' '
-        !($1 in names) { reasons[++count] = $1; cure[$1] = $3 == "" ? "Reboot the machine to load the new ones." : $3 }
+        !($1 in names) { reasons[++count] = $1; cure[$1] = $3 == "" ? "Reboot the machine to replace them." : $3 }
         ++many[$1] <= 20 { names[$1] = names[$1] (many[$1] > 1 ? ", " : "") $2 }
         END {
             for (i = 1; i <= count; i++) {

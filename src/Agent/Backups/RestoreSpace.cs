@@ -26,7 +26,7 @@ internal sealed partial class RestoreSpace(PveGuest guest)
         var file = await guest.Read();
         var needed = file.BackedUp.Sum(disk => disk.SizeBytes ?? 0);
         var storages = await node.Storages();
-        var target = storages.FirstOrDefault(one => one.Name == storage);
+        var target = storages.FirstOrDefault(known => known.Name == storage);
         var isThin = target?.Type is "lvmthin" or "zfspool" or "btrfs" or "rbd" or "dir";
         if (file.Type is GuestType.Lxc && isThin && await ReadContentBytes(archive, storages) is > 0 and var content)
         {
@@ -55,7 +55,7 @@ internal sealed partial class RestoreSpace(PveGuest guest)
     // A Backup Server lists the uncompressed size. For a file, tar's total is in the log that vzdump leaves beside it.
     private async Task<long?> ReadContentBytes(Archive archive, IReadOnlyList<StorageCfg> storages)
     {
-        var source = storages.FirstOrDefault(one => one.Name == archive.Storage);
+        var source = storages.FirstOrDefault(known => known.Name == archive.Storage);
         if (source?.Type is "pbs")
         {
             return archive.Bytes;

@@ -39,7 +39,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
             throw new StepException($"{problem}; guest {old.Vmid} is untouched");
         }
 
-        var tried = await steps.Once("tried", async () => new Evidence { StillFailing = await Try(copy) });
+        var tried = await steps.Once("tried", async () => new Evidence { StillFailing = await Try(copy, storage) });
         var copyPassed = tried.StillFailing is [];
         var kept = copyPassed ? copy : old;
         var spare = copyPassed ? old : copy;
@@ -113,10 +113,16 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
     }
 
     // Both have the same addresses, so only one of them may run.
-    private async Task<ProbeResult[]> Try(PveGuest copy)
+    private async Task<ProbeResult[]> Try(PveGuest copy, string storage)
     {
         try
         {
+            // The space was only estimated, and health checks wouldn't notice missing files.
+            if (await StorageRoom.IfTold(node, storage) is { Free: < StorageRoom.GiB })
+            {
+                throw new StepException($"storage {storage} is full, so files may be missing");
+            }
+
             await new GuestLock(copy).WhenFree(LockWaitBeforeTrial, () => TakeNameAndTags(copy));
             await new GuestLock(old).WhenFree(LockWaitBeforeTrial, () => Stop(old));
             await new GuestLock(copy).WhenFree(LockWaitBeforeTrial, copy.Start);
@@ -170,7 +176,7 @@ internal sealed class GuestRestore(PveGuest old, JobSteps steps, Func<PveGuest, 
 
         var backupStorage = volume.Split(':')[0];
         var archives = await new GuestBackups(old, backupStorage).List();
-        if (archives.Find(one => one.Point.Name == volume) is not { } archive)
+        if (archives.Find(listed => listed.Point.Name == volume) is not { } archive)
         {
             throw new StepException("the backup is gone or damaged, or its storage does not answer");
         }

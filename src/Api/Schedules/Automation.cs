@@ -149,7 +149,7 @@ internal sealed class Automation
         }
 
         var custom = book with { Schedules = [.. book.Schedules.Where(schedule => !Edits(schedule))] };
-        var usual = Setup.Recommended.ListSchedules(sources: []).ToDictionary(one => one.Spec.Name!, one => one.Spec);
+        var usual = Setup.Recommended.ListSchedules(sources: []).ToDictionary(entry => entry.Spec.Name!, entry => entry.Spec);
         var rival = Setup.FindRival(usual[part.Name], custom, who);
         if (part == AutomationPart.Reboots && weekly is null)
         {
@@ -210,7 +210,7 @@ internal sealed class Automation
         var ofGuests = weekly ?? FindSpec(AutomationPart.Nightly);
         var all = Setup.Recommended.ExcludeDeclined(book) with { NightlySecurity = true, NodeSecurity = true, RebootGuests = true };
         var specs = (all with { Weekly = ofGuests }).ListSchedules(Coverage.AgreedSources(book));
-        var spec = specs.First(one => one.Spec.Name == part.Name).Spec;
+        var spec = specs.First(entry => entry.Spec.Name == part.Name).Spec;
         if (part == AutomationPart.Nightly)
         {
             spec = FindSpec(AutomationPart.Weekly)?.CreateNightly(times.Weekly.At) ?? spec;

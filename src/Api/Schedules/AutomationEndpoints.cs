@@ -22,7 +22,7 @@ internal static class AutomationEndpoints
         automation.MapGet("/", Get).Needs(Powers.View).WithName("GetAutomation")
             .WithSummary("Get the schedules of the recommended setup as a few switches and times.");
         automation.MapPatch("/", Change).Needs(Powers.Operate).WithName("ChangeAutomation")
-            .WithSummary("Create, move or disable those schedules together. Their other options stay, and overlapping windows are refused.");
+            .WithSummary("Create, move or disable those schedules together. Other options stay, and overlapping windows are refused.");
     }
 
     internal static async Task<Ok<AutomationView>> Get(Requester who, IGrainFactory grains) =>

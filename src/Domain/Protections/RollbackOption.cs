@@ -113,7 +113,7 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
             return this;
         }
 
-        var storage = storages.FirstOrDefault(one => one.Name == needs.Storage && (one.Node is null || one.Node == node));
+        var storage = storages.FirstOrDefault(known => known.Name == needs.Storage && (known.Node is null || known.Node == node));
         if (storage?.Status is not "available" || storage.TotalBytes - storage.UsedBytes is not { } free || free >= needs.Bytes)
         {
             return this;
