@@ -8,8 +8,8 @@ using NannyOrleans.Tests.Support;
 // Measures what a fleet with every feature on costs the server: docs/development/sizing.md is based on it. PostgreSQL, three silos and
 // two Api processes; agents by the thousand over real connections with real tokens. All of it, those agents included, on the same cores:
 // what is said of a process is its own, but there is nothing to spare beside it.
-// Arguments: the parts (writes, dispatch, vulnerabilities, fleet; without any, all) and --quick. For fleet, --hosts=N sets another large
-// size than 10,000, and --last measures that size alone.
+// Arguments: the parts (writes, dispatch, vulnerabilities, history, fleet; without any, all) and --quick. For fleet, --hosts=N sets another
+// large size than 10,000, and --last measures that size alone.
 const int WriteRounds = 5;
 const string HostsOption = "--hosts=";
 if (args is [ManyAgents.Argument])
@@ -60,6 +60,16 @@ if (Is("vulnerabilities"))
     await fleet.GrowTo(size);
     await Task.Delay(growth.Window / 4); // the same rest after growing as in the fleet part
     await new VulnerabilityPageFigures(fleet, samples: quick ? 50 : 300).Measure();
+}
+
+if (Is("history"))
+{
+    var size = quick ? 60 : 1000;
+    await using var installation = await Installation.Start(postgres, updateChecks: "daily");
+    using var fleet = await WholeFleet.Start(installation, size, GeneratedFeeds.SmallDebianBytes);
+    await fleet.Enrol(Layout.HostsPerCluster);
+    await fleet.GrowTo(size);
+    await new HistoryPageFigures(fleet, weeks: quick ? 4 : 52, samples: quick ? 20 : 100).Measure();
 }
 
 if (Is("fleet"))
