@@ -205,7 +205,8 @@ internal sealed class Server : IAsyncDisposable
         return (string)body["operation_id"]!;
     }
 
-    private async Task SignIn()
+    /// <summary>Gets a new token, as is needed after the server's clock was set forward.</summary>
+    public async Task SignIn()
     {
         var answer = await Client.PostAsync("/connect/token", new FormUrlEncodedContent(
             [new("grant_type", "password"), new("client_id", "nanny-cli"), new("scope", "api"), new("username", "admin"), new("password", Password)]));

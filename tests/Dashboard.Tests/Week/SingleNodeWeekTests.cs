@@ -1,6 +1,8 @@
+using System.Net;
 using System.Text.Json;
 using Microsoft.Playwright;
 using MimeKit;
+using MimeKit.Text;
 using NannyOrleans.Api.Tests.Alerts;
 using NannyOrleans.Browsing;
 using NannyOrleans.Protocol.Inventories;
@@ -198,7 +200,7 @@ public sealed class SingleNodeWeekTests
     {
         await Chromium.SignIn(tab.Page.Context, lab.Url, "admin", Person.Password);
         await tab.VisitStill("about:blank");
-        await tab.Page.SetContentAsync(email.HtmlBody!);
+        await tab.Page.SetContentAsync(email.HtmlBody ?? RenderPlainText(email));
         await Inspect(picture, isOurPage: false);
         if (picture is "outage")
         {
@@ -208,6 +210,16 @@ public sealed class SingleNodeWeekTests
 
         var address = await tab.Page.Locator($"a[href*='{link}']").First.GetAttributeAsync("href");
         await tab.Visit(address!);
+    }
+
+    // As a mail program shows it, with the subject on top and a link that can be clicked.
+    private static string RenderPlainText(MimeMessage email)
+    {
+        var body = new TextToHtml { OutputHtmlFragment = true }.Convert(email.TextBody!);
+        return $"""
+            <div style="max-width: 560px; padding: 20px; font: 15px/1.5 sans-serif; overflow-wrap: anywhere">
+            <h3 style="margin-top: 0">{WebUtility.HtmlEncode(email.Subject)}</h3>{body}</div>
+            """;
     }
 
     private async Task Visit(string path)

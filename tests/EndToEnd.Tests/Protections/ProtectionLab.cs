@@ -118,6 +118,9 @@ public sealed class ProtectionLab : IAsyncLifetime
     /// <summary>The lines of a plan with the host pve1, in place of the usual one.</summary>
     internal IReadOnlyList<string>? Plan { get; init; }
 
+    /// <summary>For a new installation that has no setup yet: the variables of its server and agent.</summary>
+    internal (string, string)[]? VariablesWithoutSetup { get; init; }
+
     internal Server Server { get; private set; } = null!;
 
     internal LabCluster Lab { get; private set; } = null!;
@@ -129,7 +132,7 @@ public sealed class ProtectionLab : IAsyncLifetime
             return;
         }
 
-        Lab = new(directory.PathOf("lab"));
+        Lab = new(directory.PathOf("lab")) { AgentVariables = VariablesWithoutSetup ?? [] };
         await File.WriteAllLinesAsync(directory.PathOf("plan"), Plan ??
         [
             .. Enumerable.Range(1, 3).Select(at => $"host {at} pve{at} 10.97.0.1{at}"),
@@ -149,6 +152,11 @@ public sealed class ProtectionLab : IAsyncLifetime
         await Lab.Register("pve1", Server, more: $"custom_scripts: true\n{commands}");
         Lab.StartAgent("pve1");
         await Server.Knows(hosts: 1, containers: 0);
+        if (VariablesWithoutSetup is not null)
+        {
+            return;
+        }
+
         if (Release is null)
         {
             await Server.ChangeProtection("""{"tries":2,"settle_seconds":0}""");
@@ -257,6 +265,11 @@ public sealed class ProtectionLab : IAsyncLifetime
         {
             Lab.AgentProgram = $"{Release}/Agent/nannyagent";
             return Server.StartProgram($"{Release}/Api/nanny-api", directory.PathOf("data"));
+        }
+
+        if (VariablesWithoutSetup is not null)
+        {
+            return Server.StartWithoutSetup(directory.PathOf("data"), VariablesWithoutSetup);
         }
 
         return Server.Start(
