@@ -33,6 +33,7 @@ internal static class FreezeEndpoints
                 + "To keep it, send no from, until, calendar or url, and keep the time zone.");
         freezes.MapDelete("/{name}", Remove).Needs(Powers.Operate).WithName("DeleteFreeze")
             .WithSummary("Delete a freeze. Windows that it has skipped are not caught up.");
+        routes.MapPause();
     }
 
     internal static async Task<Ok<IEnumerable<FreezeView>>> List(Requester who, IGrainFactory grains, Previews previews, TimeProvider clock)

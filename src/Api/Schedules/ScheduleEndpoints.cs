@@ -47,7 +47,6 @@ internal static class ScheduleEndpoints
         routes.MapPreviews();
         routes.MapPresets();
         routes.MapAutomation();
-        routes.MapPause();
         routes.MapCoverage();
     }
 

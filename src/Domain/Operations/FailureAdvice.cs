@@ -332,7 +332,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             Note = "The other Compose projects keep their updates.",
         },
         ["probe-failed"] = new("failed its health checks after its update, and was not rolled back",
-            "Open its page, which offers a repair if one is possible. Otherwise fix it or accept its state. Until then schedules skip it.",
+            "Fix it, or accept its state on its page, which also offers a repair if one is possible. Until then schedules skip it.",
             FailureHelp.CheckAgain)
         {
             Note = "In a terminal, the choices are `nannyctl rollback` and `nannyctl accept`.",
@@ -344,7 +344,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
             Note = "Only the machine and its alert have this code. The update's task ends with `probe-failed`.",
         },
         ["still-worse"] = new("was skipped, because it is still unhealthy since an earlier update",
-            "Open its page, which offers a repair if one is possible. Otherwise fix it or accept its state.", FailureHelp.CheckAgain),
+            "Fix it, or accept its state on its page, which also offers a repair if one is possible.", FailureHelp.CheckAgain),
         ["worse-after-restart"] = new("failed its health checks after its reboot",
             "Fix what the health checks found. If an update is the cause, its page offers the snapshot from before.", FailureHelp.RunChecks),
         ["worse-after-run"] = new("fails its health checks since a run changed other guests",

@@ -146,13 +146,14 @@ internal sealed class Backups(LabHost host)
         return archive;
     }
 
-    // vzdump leaves its log beside a container's archive, with the total that tar has printed.
+    // vzdump leaves its log beside a container's archive, with tar's total. A host only has that directory if a test has created it,
+    // because otherwise all storages would appear to share the lab's own file system.
     private void WriteLog(PlacedGuest guest, string storage, string archive)
     {
-        var path = Storages.ReadFile(host.EtcPve).First(one => one.Id == storage)["path"];
-        if (guest.Kind is "lxc" && path is not null)
+        var path = Storages.ReadFile(host.EtcPve).First(section => section.Id == storage)["path"] ?? $"/mnt/pve/{storage}";
+        var folder = $"{host.Directory.Host(host.Name)}{path}/dump";
+        if (guest.Kind is "lxc" && Directory.Exists(folder))
         {
-            var folder = Directory.CreateDirectory($"{host.Directory.Host(host.Name)}{path}/dump").FullName;
             var name = Path.GetFileName(archive)[..^".tar.zst".Length];
             File.WriteAllText($"{folder}/{name}.log", $"INFO: Total bytes written: {new FileInfo(archive).Length}\n");
         }

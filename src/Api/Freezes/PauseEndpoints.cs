@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
-using NannyOrleans.Api.Freezes;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Api.Schedules;
 using NannyOrleans.Contracts.Freezes;
 using NannyOrleans.Contracts.Schedules;
 using NannyOrleans.Domain;
@@ -15,7 +15,7 @@ using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Schedules;
 
-namespace NannyOrleans.Api.Schedules;
+namespace NannyOrleans.Api.Freezes;
 
 /// <summary>The pause of all schedules. One with an end is stored as a freeze, which previews, alerts and the calendar know.</summary>
 internal static class PauseEndpoints
