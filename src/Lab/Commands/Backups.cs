@@ -150,9 +150,9 @@ internal sealed class Backups(LabHost host)
     // because otherwise all storages would appear to share the lab's own file system.
     private void WriteLog(PlacedGuest guest, string storage, string archive)
     {
-        var path = Storages.ReadFile(host.EtcPve).First(section => section.Id == storage)["path"] ?? $"/mnt/pve/{storage}";
+        var path = Storages.ReadFile(host.EtcPve).First(section => section.Id == storage)["path"];
         var folder = $"{host.Directory.Host(host.Name)}{path}/dump";
-        if (guest.Kind is "lxc" && Directory.Exists(folder))
+        if (guest.Kind is "lxc" && path is not null && Directory.Exists(folder))
         {
             var name = Path.GetFileName(archive)[..^".tar.zst".Length];
             File.WriteAllText($"{folder}/{name}.log", $"INFO: Total bytes written: {new FileInfo(archive).Length}\n");

@@ -214,12 +214,14 @@ public sealed class RollbackTests(ProtectionLab lab)
     {
         var vmid = await lab.Guest(breaks: null);
         await lab.Lab.Verb("conf", $"{vmid}", "rootfs", $"thin:vm-{vmid}-disk-0,size=90G"); // the pool has 63 GiB free
-        var logs = Directory.CreateDirectory($"{lab.Lab.RootOf("pve1")}/mnt/pve/nas/dump");
-        var backup = (await lab.Ends(lab.Start(vmid, """{"method":"backup","storage":"nas"}"""), null))["evidence"]!["backup"]!;
+        var storages = await File.ReadAllTextAsync($"{lab.Lab.RootOf("pve1")}/etc/pve/storage.cfg");
+        await lab.WriteClusterFile("storage.cfg", $"{storages}\nnfs: logs\n\tpath /mnt/pve/logs\n\tcontent backup\n");
+        Directory.CreateDirectory($"{lab.Lab.RootOf("pve1")}/mnt/pve/logs/dump");
+        var backup = (await lab.Ends(lab.Start(vmid, """{"method":"backup","storage":"logs"}"""), null))["evidence"]!["backup"]!;
 
         var said = await lab.Ctl("rollback", $"{vmid}", "--to", $"{backup["name"]}", "--yes");
 
-        logs.Parent!.Delete(recursive: true);
+        await lab.WriteClusterFile("storage.cfg", storages);
         Assert.Contains("has taken over", said);
         await lab.Lab.Verb("destroy", Regex.Match(said, @"Guest (\d+) has taken").Groups[1].Value);
 
