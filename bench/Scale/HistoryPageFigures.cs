@@ -25,6 +25,8 @@ internal sealed class HistoryPageFigures(WholeFleet fleet, int weeks, int sample
             ("oldest", _ => $"before={oldest}", PageSize),
             ("machine", number => $"agent_id={FindContainer(number)}", Math.Min(weeks, PageSize)),
             ("package", _ => "package=library-7", PageSize),
+            ("rare-package", _ => "package=rare-", Math.Min(weeks, PageSize)),
+            ("old-package", _ => Layout.Text($"package=week-{weeks}-"), PageSize),
             ("unknown-package", number => Layout.Text($"package=absent-{number}"), 0),
         ];
 
@@ -78,7 +80,8 @@ internal sealed class HistoryPageFigures(WholeFleet fleet, int weeks, int sample
         throw new TimeoutException("The first update is not in History.");
     }
 
-    // Each copy is indexed under ten more package names, as a usual weekly update is.
+    // Each copy is indexed under eleven more package names, as a usual weekly update is. The guests are of 500 kinds, each with a
+    // different list in every week, and one guest has a package of its own.
     private async Task CopyToAllGuests(string id, string target)
     {
         const int PerCluster = Layout.HostsPerCluster * Layout.GuestsPerHost;
@@ -88,21 +91,27 @@ internal sealed class HistoryPageFigures(WholeFleet fleet, int weeks, int sample
             await fleet.Installation.Sql(Layout.Text($"""
                 WITH guests AS (
                     SELECT number, '01K9' || lpad('{week}', 11, '0') || lpad(number::text, 11, '0') AS id, cluster,
-                        cluster || '-lxc-' || (100 + number % {PerCluster}) AS target
+                        cluster || '-lxc-' || (100 + number % {PerCluster}) AS target,
+                        CASE number WHEN 0 THEN 500 ELSE number % 500 END AS kind
                     FROM generate_series(0, {Guests - 1}) AS number,
                         LATERAL (SELECT 'c' || lpad(to_hex(number / {PerCluster}), 16, '0') AS cluster) AS named),
                 model AS MATERIALIZED (SELECT to_jsonb(operations)::text AS json FROM operations WHERE "Id" = '{id}'),
                 copied AS (
                     INSERT INTO operations SELECT copy.* FROM guests, model, LATERAL jsonb_populate_record(
-                        NULL::operations, replace(replace(json, '{id}', id), '{target}', target)::jsonb) AS copy)
-                INSERT INTO changes ("Id", "At", "Cluster", "Target", "Work", "Names")
-                SELECT id, "At" - {week}::bigint * 604800000 - number, cluster, target, "Work",
-                    "Names" || (SELECT string_agg(E'\nlibrary-' || (number + step) % 500, '') FROM generate_series(1, 10) AS step)
+                        NULL::operations, replace(replace(json, '{id}', id), '{target}', target)::jsonb) AS copy),
+                lists AS (
+                    INSERT INTO change_names ("Id", "Names")
+                    SELECT {week} * 1000 + kind, "Names" || CASE kind WHEN 500 THEN E'\nrare-tool' ELSE E'\nweek-{week}-tool' END ||
+                        (SELECT string_agg(E'\nlibrary-' || (kind + step) % 500, '') FROM generate_series(1, 10) AS step)
+                    FROM generate_series(0, 500) AS kind, change_names
+                    WHERE "Id" = (SELECT "NameList" FROM changes WHERE "Id" = '{id}'))
+                INSERT INTO changes ("Id", "At", "Cluster", "Target", "Work", "NameList")
+                SELECT id, "At" - {week}::bigint * 604800000 - number, cluster, target, "Work", {week} * 1000 + kind
                 FROM guests, changes WHERE "Id" = '{id}'
                 """));
         }
 
-        await fleet.Installation.Sql("VACUUM ANALYZE changes, operations");
+        await fleet.Installation.Sql("VACUUM ANALYZE changes, change_names, operations");
         Figures.Say($"{Guests} guests with {weeks} updates each, copied in {watch.Elapsed.TotalSeconds:F0} s");
     }
 }

@@ -1,3 +1,6 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
@@ -6,24 +9,30 @@ namespace NannyOrleans.Silo.History;
 
 /// <summary>
 /// The table <c>changes</c>, with a short row for each task that History shows. Most tasks are empty runs and their records are large, so
-/// a page or a search would otherwise read far more than it shows.
+/// a page or a search would otherwise read far more than it shows. Similar machines install the same packages on the same day, so they
+/// share a row of <c>change_names</c>, which is all that a search for a package has to scan.
 /// </summary>
 internal static class ChangeIndex
 {
+    // With more matching lists than this, reading the newest tasks fills a page sooner than looking up each list's tasks.
+    private const int MaxListsToLookUp = 500;
+
     /// <summary>Adds an ended task if History shows it. Idempotent.</summary>
-    public static Task Add(HistoryDb database, OperationRecord task)
+    public static async Task Add(HistoryDb database, OperationRecord task)
     {
         if (!HistoryTasks.IsListed(task))
         {
-            return Task.CompletedTask;
+            return;
         }
 
         var names = Normalize(string.Join('\n', HistoryTasks.ListNames(task)));
-        return database.Execute(
+        var at = task.CompletedAt!.Value.ToUnixTimeMilliseconds();
+        var nameList = CreateListId(at, names);
+        await database.Execute($"""INSERT INTO "change_names" ("Id", "Names") VALUES ({nameList}, {names}) ON CONFLICT ("Id") DO NOTHING""");
+        await database.Execute(
             $"""
-            INSERT INTO "changes" ("Id", "At", "Cluster", "Target", "Work", "Names")
-            VALUES ({task.Id.Value}, {task.CompletedAt!.Value.ToUnixTimeMilliseconds()}, {task.Cluster.Value}, {task.Target},
-                {task.Work.ToString()}, {names})
+            INSERT INTO "changes" ("Id", "At", "Cluster", "Target", "Work", "NameList")
+            VALUES ({task.Id.Value}, {at}, {task.Cluster.Value}, {task.Target}, {task.Work.ToString()}, {nameList})
             ON CONFLICT ("Id") DO NOTHING
             """);
     }
@@ -31,8 +40,13 @@ internal static class ChangeIndex
     /// <summary>Finds the IDs of one page, newest first.</summary>
     public static async Task<List<string>> Find(HistoryDb database, HistoryQuery query)
     {
-        var all = database.Database.SqlQueryRaw<Row>("""SELECT "Id", "At", "Cluster", "Target", "Work", "Names" FROM "changes" """);
+        var all = database.Database.SqlQueryRaw<Row>("""SELECT "Id", "At", "Cluster", "Target", "Work", "NameList" FROM "changes" """);
         var rows = Select(all, query);
+        if (query.Package is { } package)
+        {
+            rows = await SelectPackage(database, rows, Normalize(package));
+        }
+
         if (query.Before is { } before)
         {
             // If that task was pruned, so is everything older.
@@ -52,11 +66,35 @@ internal static class ChangeIndex
     }
 
     /// <summary>Removes the rows of tasks that are being pruned.</summary>
-    public static Task Remove(HistoryDb database, IReadOnlyList<string> ids, CancellationToken cancellationToken)
+    public static async Task Remove(HistoryDb database, IReadOnlyList<string> ids, CancellationToken cancellationToken)
     {
         var places = string.Join(", ", ids.Select((_, index) => $"{{{index}}}"));
-        var statement = "DELETE FROM \"changes\" WHERE \"Id\" IN (" + places + ")";
-        return database.Database.ExecuteSqlRawAsync(statement, ids, cancellationToken);
+        var statements = $"""
+            DELETE FROM "change_names" WHERE "Id" IN (SELECT "NameList" FROM "changes" WHERE "Id" IN ({places}))
+                AND NOT EXISTS (SELECT 1 FROM "changes" WHERE "NameList" = "change_names"."Id" AND "changes"."Id" NOT IN ({places}));
+            DELETE FROM "changes" WHERE "Id" IN ({places})
+            """;
+        await database.Database.ExecuteSqlRawAsync(statements, ids, cancellationToken);
+    }
+
+    // The day is part of the ID, so that a new task never refers to a list that another silo is pruning.
+    private static long CreateListId(long at, string names)
+    {
+        var text = FormattableString.Invariant($"{at / TimeSpan.MillisecondsPerDay}\n{names}");
+        return BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    }
+
+    private static async Task<IQueryable<Row>> SelectPackage(HistoryDb database, IQueryable<Row> rows, string search)
+    {
+        var lists = database.Database.SqlQueryRaw<NameList>("""SELECT "Id", "Names" FROM "change_names" """);
+        var matching = lists.Where(list => list.Names.Contains(search)).Select(list => list.Id);
+        var few = await matching.Take(MaxListsToLookUp + 1).ToListAsync();
+        if (few.Count <= MaxListsToLookUp)
+        {
+            return rows.Where(row => few.Contains(row.NameList));
+        }
+
+        return rows.Where(row => matching.Contains(row.NameList));
     }
 
     private static string Normalize(string text) => StorableText.Of(text).ToLowerInvariant();
@@ -66,12 +104,6 @@ internal static class ChangeIndex
         if (query.Clusters is { } clusters)
         {
             rows = rows.Where(row => clusters.Contains(row.Cluster));
-        }
-
-        if (query.Package is { } package)
-        {
-            var search = Normalize(package);
-            rows = rows.Where(row => row.Names.Contains(search));
         }
 
         return query.Since?.ToUnixTimeMilliseconds() is { } since ? rows.Where(row => row.At >= since) : rows;
@@ -96,6 +128,13 @@ internal static class ChangeIndex
         public required string Target { get; init; }
 
         public required string Work { get; init; }
+
+        public required long NameList { get; init; }
+    }
+
+    private sealed class NameList
+    {
+        public required long Id { get; init; }
 
         public required string Names { get; init; }
     }

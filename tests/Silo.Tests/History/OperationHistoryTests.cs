@@ -55,31 +55,43 @@ public abstract class OperationHistoryTests(TestSilo shared)
         Assert.Empty(await List(own with { Clusters = ["another"] }));
 
         await history.Prune(at.AddDays(1), 100, _ => Task.CompletedTask, CancellationToken.None);
-        Assert.Equal(0, await tables.Count("changes"));
-
-        // All end in the same millisecond, as in a batch.
-        OperationRecord Update(int number, params string[] packages) => ended with
-        {
-            Id = JobId.Parse($"01M83HW1FS84TH{number:D12}"),
-            Work = WorkKind.Install,
-            Status = OperationStatus.Succeeded,
-            Failure = null,
-            Evidence = null,
-            Undoes = null,
-            Batch = null,
-            CreatedAt = at,
-            CompletedAt = at,
-            Findings = ended.Findings! with
-            {
-                Packages = [.. packages.Select(name => new PackageChange(name, "1", "2", false, null))],
-                Removed = [],
-                Failed = [],
-                ServicesRestarted = null,
-            },
-        };
+        Assert.Equal((0, 0), (await tables.Count("changes"), await tables.Count("change_names")));
 
         async Task<IEnumerable<int>> List(HistoryQuery query) =>
             (await history.ListChanges(query)).Operations.Select(task => Array.FindIndex(tasks, one => one.Id == task.Id) + 1);
+    }
+
+    [Fact]
+    public async Task Tasks_with_the_same_packages_share_their_names_until_the_last_one_is_pruned()
+    {
+        await using var tables = await shared.NewHistory();
+        using var writes = tables.Writes();
+        var history = new OperationHistory(tables, writes, TimeProvider.System);
+        await history.Add(Update(1, "curl"), new(string.Empty, string.Empty), Reporter);
+        await history.Add(Update(2, "curl"), new(string.Empty, string.Empty), Reporter);
+        Assert.Equal(1, await tables.Count("change_names"));
+
+        await history.Prune(ended.CreatedAt.AddDays(1), 1, _ => Task.CompletedTask, CancellationToken.None);
+
+        Assert.Single((await history.ListChanges(new(10) { Package = "curl" })).Operations);
+    }
+
+    [Fact]
+    public async Task A_search_finds_the_newest_tasks_among_hundreds_of_different_package_lists()
+    {
+        await using var tables = await shared.NewHistory();
+        using var writes = tables.Writes();
+        var tasks = Enumerable.Range(1, 600).Select(number => Update(number, $"library-{number}")).Append(Update(601, "curl")).ToList();
+        await writes.Write(async database =>
+        {
+            foreach (var task in tasks)
+            {
+                await ChangeIndex.Add(database, task);
+            }
+        });
+
+        await using var reader = tables.CreateDbContext();
+        Assert.Equal([tasks[599].Id.Value, tasks[598].Id.Value], await ChangeIndex.Find(reader, new(2) { Package = "library" }));
     }
 
     [Fact]
@@ -370,6 +382,26 @@ public abstract class OperationHistoryTests(TestSilo shared)
         Assert.Equal((2L, 1L), (await tables.Count("operations"), await tables.Count("operation_outputs")));
         Assert.Equal(0, await pruning.Prune(CancellationToken.None));
     }
+
+    // All end in the same millisecond, as in a batch.
+    private OperationRecord Update(int number, params string[] packages) => ended with
+    {
+        Id = JobId.Parse($"01M83HW1FS84TH{number:D12}"),
+        Work = WorkKind.Install,
+        Status = OperationStatus.Succeeded,
+        Failure = null,
+        Evidence = null,
+        Undoes = null,
+        Batch = null,
+        CompletedAt = ended.CreatedAt,
+        Findings = ended.Findings! with
+        {
+            Packages = [.. packages.Select(name => new PackageChange(name, "1", "2", false, null))],
+            Removed = [],
+            Failed = [],
+            ServicesRestarted = null,
+        },
+    };
 }
 
 [NotQuick]
