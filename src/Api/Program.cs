@@ -221,7 +221,7 @@ static WebApplication Build(string[] args)
     audited.MapNotifications();
     audited.MapConfig();
     audited.MapCompliance();
-    audited.MapPackageExceptions();
+    audited.MapHolds();
     audited.MapReboots();
     audited.MapServiceRestarts();
     audited.MapDiagnoses();

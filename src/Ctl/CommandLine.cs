@@ -61,7 +61,7 @@ internal static class CommandLine
         foreach (var command in (IEnumerable<Command>)
         [
             StatusCommand.Build(), UpdateCommands.Build(), .. PatchCommands.Build(), .. HoldCommands.Build(), MachineCommands.Build(),
-            GuestSettingsCommands.AddTo(ApplicationCommands.Build()), TaskCommands.Build(), RestartCommand.Build(),
+            GuestSettingsCommands.AddTo(ApplicationCommands.Build()), TaskCommands.Build(), RebootCommand.Build(),
             PackagesCommand.Build(), UpgradeCheckCommand.Build(),
             DiagnoseCommand.Build(), CampaignCommands.Build(), HostCommands.Build(), PeopleCommands.Build(), TokenCommands.Build(),
             AuditCommand.Build(), .. LoginCommands.Build(),

@@ -38,7 +38,7 @@ public sealed class DatabaseCheckTests
     [InlineData(Capability.ServiceChecks, true)]
     public void Only_an_agent_that_can_repeat_the_check_gets_its_result(string capability, bool isSent)
     {
-        var order = OlderAgents.RemoveUnknownChecks(FollowUp($"{Check}\n", [], isWorse: false), name => name == capability);
+        var order = OlderAgents.RemoveUnknownChecks(FollowUp($"{Check}\n", [], isUnhealthy: false), name => name == capability);
         Assert.Equal(isSent, order.Before!.Any(result => result.Name is Check));
     }
 }

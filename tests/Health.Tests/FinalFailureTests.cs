@@ -65,7 +65,7 @@ public sealed class FinalFailureTests
     [Fact]
     public void Only_a_successful_reload_or_restart_clears_a_failed_reload()
     {
-        var later = new FollowUpComparison(FollowUp(Old, ["reload of shop"], isWorse: true));
+        var later = new FollowUpComparison(FollowUp(Old, ["reload of shop"], isUnhealthy: true));
         Assert.NotEmpty(later.Judge(Look(NotReloaded)).Failed);
         Assert.NotEmpty(later.Judge(Look(Failed)).Failed);
         Assert.Empty(later.Judge(Look(Old)).Failed);

@@ -151,10 +151,10 @@ public sealed class HealthWatchTests
     public void A_service_that_would_not_start_stays_worse_until_it_has_started_anew_or_is_stopped()
     {
         string[] start = ["start of shop"];
-        Assert.Equal(start, Later(start, isWorse: true, Old).Failed.Select(result => $"{result.Id}"));
-        Assert.NotEmpty(Later(start, isWorse: true, Unit("failed", "exit-code")).Failed);
-        Assert.Empty(Later(start, isWorse: true, Unit(age: 600) + Port(8080)).Failed);
-        Assert.Empty(Later(start, isWorse: true, Unit("inactive")).Failed);
+        Assert.Equal(start, Later(start, isUnhealthy: true, Old).Failed.Select(result => $"{result.Id}"));
+        Assert.NotEmpty(Later(start, isUnhealthy: true, Unit("failed", "exit-code")).Failed);
+        Assert.Empty(Later(start, isUnhealthy: true, Unit(age: 600) + Port(8080)).Failed);
+        Assert.Empty(Later(start, isUnhealthy: true, Unit("inactive")).Failed);
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class HealthWatchTests
             }
             else if (outcome.Failed is [])
             {
-                Assert.NotEmpty(Later(outcome.ListWatched()!, isWorse: false, Loop(seconds + 120)).Failed);
+                Assert.NotEmpty(Later(outcome.ListWatched()!, isUnhealthy: false, Loop(seconds + 120)).Failed);
             }
 
             string Loop(int now)
@@ -200,7 +200,7 @@ public sealed class HealthWatchTests
     {
         Assert.Equal(
             "evidence", Verdict(Watch(Old, seconds => Unit(run: $"new{seconds}", restarts: seconds, age: null) + Port(8080)).Outcome));
-        Assert.NotEmpty(Later([Shop], isWorse: false, Unit(restarts: 40, age: null) + Port(8080)).Failed);
+        Assert.NotEmpty(Later([Shop], isUnhealthy: false, Unit(restarts: 40, age: null) + Port(8080)).Failed);
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class HealthWatchTests
         Assert.Equal((101, "well"), (seconds, Verdict(outcome)));
         Assert.Equal(["container shop-web-1"], outcome.ListWatched()!);
 
-        var order = FollowUp(Docker, outcome.ListWatched()!, isWorse: false);
+        var order = FollowUp(Docker, outcome.ListWatched()!, isUnhealthy: false);
         var later = new FollowUpComparison(order).Judge(Look(Engine + Container(health: "unhealthy")));
         Assert.Equal("container shop-web-1 is unhealthy", CheckText.Summarize(later.Failed));
     }
@@ -252,7 +252,7 @@ public sealed class HealthWatchTests
     [Fact]
     public void In_the_second_round_a_site_blames_the_update_only_beside_other_evidence()
     {
-        var order = FollowUp(Old + Site, [Shop], isWorse: false);
+        var order = FollowUp(Old + Site, [Shop], isUnhealthy: false);
         Assert.Equal("doubt", Verdict(new FollowUpComparison(order).Judge(Look(Old + BadSite))));
         Assert.Equal("evidence", Verdict(new FollowUpComparison(order).Judge(Look(Unit("failed") + BadSite))));
     }
@@ -281,7 +281,7 @@ public sealed class HealthWatchTests
     [InlineData("IPv4 forwarding\n", "", "IPv4 forwarding is off")]
     public void The_second_look_asks_as_a_user_does_whichever_service_was_restarted(string before, string after, string message)
     {
-        var order = FollowUp(Old + before, [Shop], isWorse: false);
+        var order = FollowUp(Old + before, [Shop], isUnhealthy: false);
         Assert.Equal(message, CheckText.Summarize(new FollowUpComparison(order).Judge(Look(Old + after)).Failed));
         Assert.Empty(new FollowUpComparison(order).Judge(Look(Old + before)).Failed);
     }
@@ -321,7 +321,7 @@ public sealed class HealthWatchTests
             CheckText.Summarize(failed));
         Assert.Empty(Watch(Unit().Replace("enabled", "static", StringComparison.Ordinal), _ => string.Empty, boots: true).Outcome.Failed);
 
-        var later = FollowUp(byHand + "@boot\t1\n", [$"{failed[0].Id}"], isWorse: true);
+        var later = FollowUp(byHand + "@boot\t1\n", [$"{failed[0].Id}"], isUnhealthy: true);
         Assert.NotEmpty(new FollowUpComparison(later).Judge(Look("@boot\t2\n")).Failed);
         Assert.Empty(new FollowUpComparison(later).Judge(Look(byHand + "@boot\t2\n")).Failed);
     }
@@ -338,10 +338,10 @@ public sealed class HealthWatchTests
     [Fact]
     public void A_guest_that_is_worse_is_well_again_when_what_had_failed_has_run_for_a_while()
     {
-        Assert.NotEmpty(Later([Shop], isWorse: true, Unit("failed", "exit-code")).Failed);
-        Assert.NotEmpty(Later([Shop], isWorse: true, Unit(age: 20) + Port(8080)).Failed);
-        Assert.NotEmpty(Later([Shop], isWorse: true, Unit(age: 200)).Failed);
-        Assert.Empty(Later([Shop], isWorse: true, Unit(age: 200) + Port(8080) + Unit("failed", id: "other.service")).Failed);
+        Assert.NotEmpty(Later([Shop], isUnhealthy: true, Unit("failed", "exit-code")).Failed);
+        Assert.NotEmpty(Later([Shop], isUnhealthy: true, Unit(age: 20) + Port(8080)).Failed);
+        Assert.NotEmpty(Later([Shop], isUnhealthy: true, Unit(age: 200)).Failed);
+        Assert.Empty(Later([Shop], isUnhealthy: true, Unit(age: 200) + Port(8080) + Unit("failed", id: "other.service")).Failed);
     }
 
     [Theory]
@@ -350,8 +350,8 @@ public sealed class HealthWatchTests
     public void An_answer_that_is_cut_off_or_lacks_the_units_is_none(string output) =>
         Assert.Throws<FormatException>(() => FactSheet.Parse(output));
 
-    private static HealthOutcome Later(IReadOnlyList<string> probes, bool isWorse, string now) =>
-        new FollowUpComparison(FollowUp(Old, probes, isWorse)).Judge(Look(now));
+    private static HealthOutcome Later(IReadOnlyList<string> probes, bool isUnhealthy, string now) =>
+        new FollowUpComparison(FollowUp(Old, probes, isUnhealthy)).Judge(Look(now));
 
     private static string Nat(int rules) => $"@firewall-read\n@firewall\tip nat POSTROUTING\t{rules}\tnat\n";
 

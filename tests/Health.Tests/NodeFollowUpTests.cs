@@ -13,7 +13,7 @@ public sealed class NodeFollowUpTests
     [InlineData("storage nas")]
     public void What_a_node_has_lost_is_still_missing_at_the_next_check(string name)
     {
-        var order = new ProtectionOrder(new(), "admin") { Before = [new("guest"), new(name)], Look = new([name], IsWorse: true) };
+        var order = new ProtectionOrder(new(), "admin") { Before = [new("guest"), new(name)], Look = new([name], IsUnhealthy: true) };
 
         var outcome = new FollowUpComparison(order).Judge(Facts.Look(string.Empty));
 

@@ -123,7 +123,8 @@ public sealed class StopRuleTests
 
     private static HealthOutcome CheckLater(string before, string now, string check)
     {
-        var order = new ProtectionOrder(new(), "admin") { Before = Look(before).Results.ToProbes(), Look = new([check], IsWorse: false) };
+        var order =
+            new ProtectionOrder(new(), "admin") { Before = Look(before).Results.ToProbes(), Look = new([check], IsUnhealthy: false) };
         return new FollowUpComparison(order).Judge(Look(now));
     }
 }

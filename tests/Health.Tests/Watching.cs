@@ -25,8 +25,8 @@ internal static class Watching
         throw new InvalidOperationException("The health checks have no answer after an hour.");
     }
 
-    public static ProtectionOrder FollowUp(string before, IReadOnlyList<string> checks, bool isWorse) =>
-        new(new(), "admin") { Before = Look(before).Results.ToProbes(), Look = new(checks, isWorse) };
+    public static ProtectionOrder FollowUp(string before, IReadOnlyList<string> checks, bool isUnhealthy) =>
+        new(new(), "admin") { Before = Look(before).Results.ToProbes(), Look = new(checks, isUnhealthy) };
 
     public static (int, string) Summary((int Seconds, HealthOutcome Outcome) watched) => (watched.Seconds, Verdict(watched.Outcome));
 

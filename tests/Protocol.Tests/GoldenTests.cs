@@ -78,7 +78,7 @@ public sealed class GoldenTests
         ["job.patch-vm.json"] = (typeof(Job), new PatchVm(Id, 3600, new(201), PatchMode.DryRun, [], Script with { Signer = ScriptSigner.Custom }) { WaitSeconds = 60 }),
         ["job.roll-back-guest.undoes.json"] = (typeof(Job), new RollBackGuest(Id, 900, new(201), "local:backup/x") { Undoes = Undone }),
         ["rollback-report.json"] = (typeof(RollbackReport),
-            new RollbackReport([new(Id, new(201), Undone) { RestoredAs = new(202), StayedWorse = true }], [new(Id, null)])),
+            new RollbackReport([new(Id, new(201), Undone) { RestoredAs = new(202), StayedUnhealthy = true }], [new(Id, null)])),
         ["job.reboot-guest.json"] = (typeof(Job), new RebootGuest(Id, 300, new(100)) { WaitSeconds = 900 }),
         ["job.reboot-guest.checked.json"] = (typeof(Job), new RebootGuest(Id, 300, new(100)) { RestartCheck = new(["mariadb"]) }),
         ["job.reboot-host.json"] = (typeof(Job), new RebootHost(Id, 1800)),

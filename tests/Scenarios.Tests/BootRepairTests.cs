@@ -4,9 +4,9 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -37,7 +37,7 @@ public sealed class BootRepairTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         fleet = await InProcessFleet.Start();
-        fleet.Capabilities = [Capability.Protection, Capability.Aftercare, Capability.Reverts, Capability.RestartProbes];
+        fleet.Capabilities = [Capability.Protection, Capability.Aftercare, Capability.Reverts, Capability.RebootProbes];
         await fleet.AddCluster(1, Guest("web"));
         await Protect(Reverting);
         fleet.Watches = true;
@@ -94,7 +94,7 @@ public sealed class BootRepairTests : IAsyncLifetime
         fix = "something else";
         hasBooted = true;
         await RebootNode();
-        await fleet.Until(ReadWatch, watch => watch is { IsWorse: true, IsRepairDue: false }, "the last repair");
+        await fleet.Until(ReadWatch, watch => watch is { IsUnhealthy: true, IsRepairDue: false }, "the last repair");
         await PassDays(1);
 
         Assert.Equal(["web still-worse"], (await fleet.RunNow(schedule)).Ends());
@@ -144,7 +144,7 @@ public sealed class BootRepairTests : IAsyncLifetime
     private async Task WaitForRecovery() => await fleet.Until(ReadWatch, watch => watch is null && fix is null, "the recovery");
 
     private async Task<string[]> ListHeld() =>
-        [.. (await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All()).SelectMany(hold => hold.PackageNames)];
+        [.. (await fleet.Grains.GetGrain<IHoldsGrain>(0).All()).SelectMany(hold => hold.PackageNames)];
 
     private string NameSubject(PatchJob repair) => installed.GetValueOrDefault(repair.Revert!.Update, Restart);
 
@@ -169,7 +169,7 @@ public sealed class BootRepairTests : IAsyncLifetime
         var node = await fleet.Machine("pve1");
         var reboot = OperationTarget.Of(node).Value!.Reboot(fleet.NewId(), null, 900, 0, "admin", fleet.Now);
         Assert.Null((await fleet.Grains.Queue(reboot)).Refusal);
-        var check = new RestartProbes(reboot.Job.Id, node.Node.Name, "admin").IdAfter((await fleet.Machine("web")).Guest!.Vmid);
+        var check = new RebootProbes(reboot.Job.Id, node.Node.Name, "admin").IdAfter((await fleet.Machine("web")).Guest!.Vmid);
         await fleet.Until(fleet.Grains.GetGrain<IOperationGrain>(check.Value).Get, task => task?.Status.IsFinal() is true, "the checks");
         await fleet.Pass(InProcessFleet.Step);
     }
@@ -212,7 +212,7 @@ public sealed class BootRepairTests : IAsyncLifetime
 
         evidence = evidence with { Before = Before, HasBooted = hasBooted, Watched = isUpdateWatched ? [Nginx] : null };
         report = report with { Evidence = evidence };
-        return fix is null ? report : report with { Outcome = JobOutcome.Failed, Code = JobCode.WorseAfterRestart };
+        return fix is null ? report : report with { Outcome = JobOutcome.Failed, Code = JobCode.UnhealthyAfterReboot };
     }
 
     // Like the agent, it leaves a package that didn't help reverted and held unless the update was an uncertain cause.

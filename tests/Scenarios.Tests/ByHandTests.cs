@@ -33,7 +33,7 @@ public sealed class ByHandTests
         Assert.Equal(HandOver.Busy, await Refusal("pve2", PatchMode.Apply));
         Assert.Null(await Refusal("pve2", PatchMode.DryRun));
         var restart = OperationTarget.Of(await fleet.Machine("pve2")).Value!.Reboot(fleet.NewId(), null, 900, 0, "admin", fleet.Now);
-        Assert.Equal(HandOver.Busy, (await fleet.Grains.Queue(RestartGates.Forced(restart, fleet.Now))).Refusal?.Code);
+        Assert.Equal(HandOver.Busy, (await fleet.Grains.Queue(RebootGates.Forced(restart, fleet.Now))).Refusal?.Code);
 
         fleet.Agents[2].Host.Says = report => report with { Cluster = report.Cluster! with { Quorate = false } };
         await Says("Do not reboot pve1 now. pve3 is not known to be part of the quorum.");

@@ -6,8 +6,8 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Batches;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -65,24 +65,24 @@ public sealed class DependencyTests
         var failure = new Evidence { Before = Healthy, StillFailing = Broken };
         fleet.OtherSources = (name, job) => name is "app" && IsAfterRun(job)
             ? Task.FromResult(
-                new JobReport(job.Id, JobOutcome.Failed, "db was changed.") { Code = JobCode.WorseAfterRun, Evidence = failure })
+                new JobReport(job.Id, JobOutcome.Failed, "db was changed.") { Code = JobCode.UnhealthyAfterRun, Evidence = failure })
             : null;
         var isFixed = false;
         fleet.Probes = (_, job) =>
-            new() { Before = job.Protection?.Look is { IsWorse: true } ? null : Healthy, StillFailing = Failing(job) };
+            new() { Before = job.Protection?.Look is { IsUnhealthy: true } ? null : Healthy, StillFailing = Failing(job) };
 
         var run = await fleet.RunNow(await fleet.Add(Nightly(fleet) with { Filter = "name=='db'" }));
 
         Assert.Equal("1 updated; health checks failed afterwards on app", RunSummary.Of(run).Text);
         var alert = Assert.Single(await fleet.OpenAlerts(AlertKind.PatchFailed));
-        Assert.Equal(JobCode.WorseAfterRun, alert.Code);
+        Assert.Equal(JobCode.UnhealthyAfterRun, alert.Code);
         Assert.EndsWith("app is down. db was changed. Guests that depend on it: proxy.", alert.Text, StringComparison.Ordinal);
-        Assert.Empty(await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All());
+        Assert.Empty(await fleet.Grains.GetGrain<IHoldsGrain>(0).All());
 
         isFixed = true;
         await fleet.OpenAlerts(AlertKind.PatchFailed, 0);
 
-        ProbeResult[] Failing(Job job) => job.Protection?.Look is { IsWorse: true } && !isFixed ? Broken : [];
+        ProbeResult[] Failing(Job job) => job.Protection?.Look is { IsUnhealthy: true } && !isFixed ? Broken : [];
     }
 
     [Fact]
@@ -94,9 +94,9 @@ public sealed class DependencyTests
         string[] down = ["app", "proxy"];
         var failure = new Evidence { Before = Healthy, StillFailing = Broken };
         fleet.OtherSources = (name, job) => down.Contains(name) && IsAfterRun(job)
-            ? Task.FromResult(new JobReport(job.Id, JobOutcome.Failed, "Why.") { Code = JobCode.WorseAfterRun, Evidence = failure })
+            ? Task.FromResult(new JobReport(job.Id, JobOutcome.Failed, "Why.") { Code = JobCode.UnhealthyAfterRun, Evidence = failure })
             : null;
-        fleet.Probes = (name, job) => job.Protection?.Look is { IsWorse: true }
+        fleet.Probes = (name, job) => job.Protection?.Look is { IsUnhealthy: true }
             ? new() { StillFailing = down.Contains(name) ? Broken : [] }
             : new() { Before = Healthy, StillFailing = [] };
 
@@ -226,9 +226,9 @@ public sealed class DependencyTests
         await fleet.ConnectHosts();
         fleet.AtWork = _ => new TaskCompletionSource<bool>().Task;
         fleet.OtherSources = (name, job) => name is "wiki" && job is RebootGuest
-            ? Task.FromResult(new JobReport(job.Id, JobOutcome.Cancelled, "A job runs there.") { Code = JobCode.RestartPostponed })
+            ? Task.FromResult(new JobReport(job.Id, JobOutcome.Cancelled, "A job runs there.") { Code = JobCode.RebootPostponed })
             : null;
-        var patch = new PatchOrder(WorkKind.Restart, "admin") { ChecksRestart = true };
+        var patch = new PatchOrder(WorkKind.Reboot, "admin") { ChecksRestart = true };
         var schedule = await fleet.Add(Nightly(fleet) with { Action = ScheduleAction.Reboot, Patch = patch, RestartReason = "Old code" });
 
         var id = (await fleet.RunNow(schedule, RunStatus.Running)).Id;

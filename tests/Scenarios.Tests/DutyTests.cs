@@ -227,7 +227,7 @@ public sealed class DutyTests : IAsyncLifetime
     private async Task<IReadOnlyList<GateResult>> Conditions(string name)
     {
         var entry = OperationTarget.Of(await fleet.Machine(name)).Value!.Reboot(fleet.NewId(), null, 900, 0, "admin", fleet.Now);
-        return await fleet.Await(clock => fleet.Grains.LookBeforeRestart(entry.Operation, clock));
+        return await fleet.Await(clock => fleet.Grains.LookBeforeReboot(entry.Operation, clock));
     }
 
     private async Task<ClusterId> AddBackupServer()
@@ -270,17 +270,17 @@ public sealed class DutyTests : IAsyncLifetime
     private async Task AssertRefused(string name, string gate, string reason)
     {
         var (started, gates) = await Restart(name);
-        Assert.Equal(RestartGates.NotReady, started.Refusal?.Code);
+        Assert.Equal(RebootGates.NotReady, started.Refusal?.Code);
         Assert.Contains(reason, started.Refusal!.Message, StringComparison.Ordinal);
         Assert.Contains(gates, one => one.Name == gate && one.Verdict is GateVerdict.Wait);
     }
 
     // As the API asks for it. The clock goes on while reports are awaited.
     private async Task<(Outcome<OperationRecord> Started, IReadOnlyList<GateResult> Gates)> Restart(
-        string name, bool force = false, Sight? sight = null)
+        string name, bool force = false, ClusterScope? sight = null)
     {
         var target = await fleet.Grains.Inside(await fleet.Machine(name));
         var entry = OperationTarget.Of(target).Value!.Reboot(fleet.NewId(), null, 900, 0, "admin", fleet.Now);
-        return await fleet.Await(clock => fleet.Grains.StartRestart(entry, target, force, clock, sight));
+        return await fleet.Await(clock => fleet.Grains.StartReboot(entry, target, force, clock, sight));
     }
 }

@@ -41,7 +41,7 @@ public sealed class LargeFleetTests : IAsyncLifetime
     [Fact]
     public async Task Parts_give_the_lists_and_sums_that_asking_each_cluster_gives()
     {
-        var ids = await fleet.Grains.SeenClusters(Sight.All);
+        var ids = await fleet.Grains.SeenClusters(ClusterScope.All);
         var whole = Assert.Single(await fleet.Grains.Links().Parts(new(ids)));
         Assert.NotNull(whole.Silo);
 
@@ -62,7 +62,7 @@ public sealed class LargeFleetTests : IAsyncLifetime
             Assert.Equal(expected.Ids.Order(), found.Ids.Order());
         }
 
-        Assert.Equal(Json(await fleet.Grains.ReadSummary(Sight.All)), Json(await parts.Summary()));
+        Assert.Equal(Json(await fleet.Grains.ReadSummary(ClusterScope.All)), Json(await parts.Summary()));
 
         var unknown = (await fleet.Grains.SumHoles(ids)).SelectMany(cluster => cluster.Unknown).ToHashSet();
         Assert.NotEmpty(unknown);
@@ -73,15 +73,15 @@ public sealed class LargeFleetTests : IAsyncLifetime
     public async Task The_whole_fleet_is_answered_as_by_each_cluster_and_only_those_of_the_page_are_asked()
     {
         var empty = await AddEmptyClusters(FleetParts.MostAskedSingly);
-        var ids = await fleet.Grains.SeenClusters(Sight.All);
+        var ids = await fleet.Grains.SeenClusters(ClusterScope.All);
         await AssertSameAsAskingEach();
         fleet.Reads.Calls.Clear();
 
-        var page = await fleet.Grains.List(new("name=='b'", "name", 10, false), Sight.All);
-        await fleet.Grains.ReadSummary(Sight.All);
-        await fleet.Grains.ReadClusters(Sight.All);
-        await fleet.Grains.SumHoles(Sight.All);
-        await fleet.Grains.HasUnreadNode(Sight.All);
+        var page = await fleet.Grains.List(new("name=='b'", "name", 10, false), ClusterScope.All);
+        await fleet.Grains.ReadSummary(ClusterScope.All);
+        await fleet.Grains.ReadClusters(ClusterScope.All);
+        await fleet.Grains.SumHoles(ClusterScope.All);
+        await fleet.Grains.HasUnreadNode(ClusterScope.All);
 
         Assert.Single(page.Rows);
         Assert.Contains(("Find", ids[3].Value), fleet.Reads.Calls);
@@ -113,7 +113,7 @@ public sealed class LargeFleetTests : IAsyncLifetime
             await AssertSameAsAskingEach();
         }
 
-        async Task<int> Count(string filter) => (await fleet.Grains.List(new(filter, null, 0, false), Sight.All)).Total;
+        async Task<int> Count(string filter) => (await fleet.Grains.List(new(filter, null, 0, false), ClusterScope.All)).Total;
 
         async Task LoseUuidOfVm()
         {
@@ -160,15 +160,15 @@ public sealed class LargeFleetTests : IAsyncLifetime
         async Task Expect(int lackFix, int withoutFix)
         {
             var found = await fleet.Until(
-                async () => await Merge(await fleet.Grains.SumHoles(Sight.All)),
+                async () => await Merge(await fleet.Grains.SumHoles(ClusterScope.All)),
                 all => all.Fixes.Where(fix => fix.State is FindingState.Fixable).Sum(fix => fix.Machines.Count) == lackFix,
                 $"{lackFix} machines that lack the fix");
             Assert.Equal(withoutFix, found.Unfixed.Sum(source => source.Machines));
-            Assert.Equal(Json(await Merge(await fleet.Grains.SumHoles(await fleet.Grains.SeenClusters(Sight.All)))), Json(found));
+            Assert.Equal(Json(await Merge(await fleet.Grains.SumHoles(await fleet.Grains.SeenClusters(ClusterScope.All)))), Json(found));
 
             // A user who sees many clusters, but not all, is also answered by the silos.
-            ClusterId[] seen = [.. (await fleet.Grains.SeenClusters(Sight.All)).Where(id => id != first)];
-            var limited = await fleet.Grains.SumHoles(new Sight(seen.ToHashSet()));
+            ClusterId[] seen = [.. (await fleet.Grains.SeenClusters(ClusterScope.All)).Where(id => id != first)];
+            var limited = await fleet.Grains.SumHoles(new ClusterScope(seen.ToHashSet()));
             Assert.InRange(limited.Length, 1, 2);
             Assert.Equal(Json(await Merge(await fleet.Grains.SumHoles(seen))), Json(await Merge(limited)));
         }
@@ -207,11 +207,11 @@ public sealed class LargeFleetTests : IAsyncLifetime
     {
         await AddEmptyClusters(FleetParts.MostAskedSingly);
         var offline = new AgentQuery("status=='offline'", null, 0, false);
-        Assert.Equal(0, (await fleet.Grains.List(offline, Sight.All)).Total);
+        Assert.Equal(0, (await fleet.Grains.List(offline, ClusterScope.All)).Total);
 
         ((FakeTimeProvider)fleet.Services.GetRequiredService<TimeProvider>()).Advance(TimeSpan.FromDays(3));
 
-        Assert.Equal(fleet.Agents.Count, (await fleet.Grains.List(offline, Sight.All)).Total);
+        Assert.Equal(fleet.Agents.Count, (await fleet.Grains.List(offline, ClusterScope.All)).Total);
     }
 
     [Fact]
@@ -221,7 +221,7 @@ public sealed class LargeFleetTests : IAsyncLifetime
         await fleet.Add(new Group("db") { Tags = ["db"], MaxUnavailable = 1 });
         await fleet.Add(new Group("web") { Tags = ["web"], MaxUnavailable = 1 });
         var members = fleet.Grains.GetGrain<IDownMembersGrain>(0);
-        await fleet.Grains.ReadSummary(Sight.All); // the first reading of the links changes their revision
+        await fleet.Grains.ReadSummary(ClusterScope.All); // the first reading of the links changes their revision
 
         var ofDb = await members.Of(["db"]);
         fleet.Reads.Calls.Clear();
@@ -260,7 +260,7 @@ public sealed class LargeFleetTests : IAsyncLifetime
     {
         await AddEmptyClusters(500);
         await fleet.Restart();
-        var all = await fleet.Grains.SeenClusters(Sight.All);
+        var all = await fleet.Grains.SeenClusters(ClusterScope.All);
         await ReadAfterOneQuestion();
         fleet.Reads.Calls.Clear();
 
@@ -278,18 +278,18 @@ public sealed class LargeFleetTests : IAsyncLifetime
 
     private async Task AssertSameAsAskingEach()
     {
-        var ids = await fleet.Grains.SeenClusters(Sight.All);
-        Assert.NotNull(await FleetParts.OfAll(fleet.Grains, Sight.All));
+        var ids = await fleet.Grains.SeenClusters(ClusterScope.All);
+        Assert.NotNull(await FleetParts.OfAll(fleet.Grains, ClusterScope.All));
         foreach (var query in (AgentQuery[])[new(null, null, 100, false), new("tags=='db'", "-name", 100, false)])
         {
-            var found = await fleet.Grains.List(query, Sight.All);
+            var found = await fleet.Grains.List(query, ClusterScope.All);
             var expected = await fleet.Grains.List(query with { Take = null }, ids);
             Assert.Equal(Json(expected.Rows.ToArray<object>()), Json(found.Rows.ToArray<object>()));
         }
 
-        var summary = await fleet.Grains.ReadSummary(Sight.All);
-        var clusters = await fleet.Grains.ReadClusters(Sight.All);
-        var holes = await fleet.Grains.SumHoles(Sight.All);
+        var summary = await fleet.Grains.ReadSummary(ClusterScope.All);
+        var clusters = await fleet.Grains.ReadClusters(ClusterScope.All);
+        var holes = await fleet.Grains.SumHoles(ClusterScope.All);
         var overviews = await fleet.Grains.ReadOverviews(ids);
         Assert.Equal(Json(FleetSummary.Of(overviews)), Json(summary));
         Assert.Equal(overviews.Where(one => !one.Id.IsMachine).Select(one => one.Brief).ToHashSet(), clusters.ToHashSet());

@@ -4,11 +4,11 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Clusters;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Guests;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -86,7 +86,7 @@ public sealed class MachineSettingsTests : IAsyncLifetime
         oldHost.IsSilent = true;
         await fleet.SetClockTo(fleet.Now.AddHours(1));
         var cluster = await fleet.AddCluster(1, guest);
-        var hosts = await fleet.Grains.Find("pve1", Sight.All);
+        var hosts = await fleet.Grains.Find("pve1", ClusterScope.All);
 
         Assert.Null(await fleet.Grains.Replace(hosts.Single(host => host.Cluster != cluster), hosts.Single(host => host.Cluster == cluster)));
 
@@ -111,7 +111,7 @@ public sealed class MachineSettingsTests : IAsyncLifetime
         await fleet.ConnectHosts();
         var next = await fleet.Machine("old");
         Assert.Empty((await Groups.All()).Protections);
-        Assert.Empty(await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All());
+        Assert.Empty(await fleet.Grains.GetGrain<IHoldsGrain>(0).All());
         Assert.Empty((await fleet.Grains.Alerting().Get()).Mutes);
         Assert.Empty(await fleet.Grains.GroupsOf(await fleet.Grains.ReadGroups(), next));
         Assert.Equal(["db"], next.Guest!.Tags);
@@ -136,7 +136,7 @@ public sealed class MachineSettingsTests : IAsyncLifetime
     private async Task AssertSettingsOf(Target successor)
     {
         Assert.NotEqual(before.Id, successor.Id);
-        var holds = await fleet.Grains.ExceptionsFor(new(successor.Cluster, successor.Guest!.Vmid, null));
+        var holds = await fleet.Grains.HoldsFor(new(successor.Cluster, successor.Guest!.Vmid, null));
         Assert.Equal(["postgresql"], holds.SelectMany(hold => hold.PackageNames));
         Assert.Equal(["db", "precious"], successor.Guest.Tags);
         Assert.Equal("Ask the team first.", successor.Guest.Notes);

@@ -34,12 +34,12 @@ public sealed class OutcomeTests : IAsyncLifetime
     good                | goes on | goes on  | 3 updated                         |                    | installs       | Good        |
     incomplete          | goes on | goes on  | 2 updated, 1 failed               | security-left-open | installs       | Incomplete  |
     failed              | stops   | halts    | 1 updated, 1 failed, 1 skipped    | no-space           | ring-stopped   | Failed      |
-    worse               | stops   | halts    | 1 updated, 1 became unhealthy, 1 skipped | probe-failed  | ring-stopped   | Worse       | db
+    worse               | stops   | halts    | 1 updated, 1 became unhealthy, 1 skipped | probe-failed  | ring-stopped   | Unhealthy   | db
     rolled back         | stops   | halts    | 1 updated, 1 failed, 1 skipped    | rolled-back        | not-tested-yet | RolledBack  |
     reverted            | stops   | halts    | 1 updated, 1 failed, 1 skipped    | reverted           | not-tested-yet | RolledBack  |
     futile rollback     | stops   | halts    | 1 updated, 1 failed, 1 skipped    | probe-failed       | ring-stopped   | RolledBack  | db
-    futile revert       | stops   | halts    | 1 updated, 1 failed, 1 skipped    | probe-failed       | ring-stopped   | Worse       | db
-    failed reload       | stops   | halts    | 1 updated, 1 failed, 1 skipped    | reload-failed      | ring-stopped   | Worse       |
+    futile revert       | stops   | halts    | 1 updated, 1 failed, 1 skipped    | probe-failed       | ring-stopped   | Unhealthy   | db
+    failed reload       | stops   | halts    | 1 updated, 1 failed, 1 skipped    | reload-failed      | ring-stopped   | Unhealthy   |
     rolled back by hand | stops   | halts    | 1 updated, 1 rolled back, 1 skipped |                    | not-tested-yet | RolledBack  |
     accepted            | stops   | goes on  | 2 updated, 1 skipped              |                    | installs       | Accepted    |
     plan changed        | stops   | halts    | 1 updated, 2 skipped              | plan-changed       | installs       | PlanChanged |
@@ -167,7 +167,7 @@ public sealed class OutcomeTests : IAsyncLifetime
         await Later(TimeSpan.FromDays(2));
         Assert.Equal(RunPlans.NotTestedYet, await Ring(production));
 
-        var holds = fleet.Grains.GetGrain<Grains.Exceptions.IPackageExceptionsGrain>(0);
+        var holds = fleet.Grains.GetGrain<Grains.PackageHolds.IHoldsGrain>(0);
         await holds.Remove(Assert.Single(await holds.All()).Id);
         await fleet.RunNow(test);
         await Later(TimeSpan.FromDays(2));
@@ -199,7 +199,7 @@ public sealed class OutcomeTests : IAsyncLifetime
     {
         await fleet.SearchForAlerts();
         fleet.Watches = false;
-        var rows = (await fleet.Grains.List(new(null, "name", 100, Deleted: false), Sight.All)).Rows;
+        var rows = (await fleet.Grains.List(new(null, "name", 100, Deleted: false), ClusterScope.All)).Rows;
         var status = string.Join(' ', rows.Where(row => row.IsDown).Select(AgentRow.NameOf));
 
         var alerts = (await fleet.Grains.GetGrain<IAlertsGrain>(0).List(new(null, 0, 100) { IsOpen = true })).Items;
@@ -208,7 +208,7 @@ public sealed class OutcomeTests : IAsyncLifetime
 
         var runs = fleet.Grains.RunsOf(schedule);
         var lastRun = await runs.Find((await runs.Runs(1))[0].Id);
-        var report = (await fleet.Grains.ReadResults(Sight.All)).Build([lastRun!]);
+        var report = (await fleet.Grains.ReadResults(ClusterScope.All)).Build([lastRun!]);
         var reported = string.Join(' ', report.Lines.Where(line => line.Topic is ReportTopic.Down).Select(line => line.Machines));
         Assert.Equal((expected, expected, expected), (status, alerted, reported));
     }
@@ -245,7 +245,7 @@ public sealed class OutcomeTests : IAsyncLifetime
         {
             await fleet.Until(
                 async () => FollowUpProbes.WatchOf(await fleet.Grains.Inside(await fleet.Machine($"{db}"))),
-                watch => watch?.IsWorse is true,
+                watch => watch?.IsUnhealthy is true,
                 "db to be worse");
             await (whenWorse?.Invoke() ?? Task.CompletedTask);
         }

@@ -148,7 +148,7 @@ public sealed class RunReportTests : IAsyncLifetime
 
         var nodes = (await fleet.Run(hosts, window.AddDays(7), RunStatus.AwaitingApproval)).Targets;
         Assert.Equal([frozen, frozen, frozen], nodes.Select(node => node.Via.Cluster));
-        var rows = await fleet.Grains.AddScheduledWork([AgentRow.Of(await fleet.Machine(nodes[0].Id))!], Sight.All, fleet.Now);
+        var rows = await fleet.Grains.AddScheduledWork([AgentRow.Of(await fleet.Machine(nodes[0].Id))!], ClusterScope.All, fleet.Now);
         Assert.Equal(new(window.AddDays(7), hosts.Name, NeedsApproval: true), rows[0].Scheduled);
     }
 

@@ -4,9 +4,9 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -128,7 +128,8 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         failing = Dead;
         afterUpdate = new() { Before = Before, Failed = [new("tcp port 8080", "gone")], RolledBack = true, StillFailing = Dead };
         await fleet.End(await fleet.Install("web"));
-        var web = await fleet.Until(() => fleet.Machine("web"), found => FollowUpProbes.WatchOf(found) is { IsWorse: true }, "the mark");
+        var web =
+            await fleet.Until(() => fleet.Machine("web"), found => FollowUpProbes.WatchOf(found) is { IsUnhealthy: true }, "the mark");
         Assert.Equal(["web still-worse"], (await fleet.RunNow(await fleet.Add(fleet.Nightly()))).Ends());
 
         Assert.Null((await fleet.Grains.Accept(fleet.NewId(), web, web, "admin", fleet.Now)).Refusal);
@@ -148,7 +149,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         Assert.Equal((JobCode.ProbeFailed, true, true), (alert.Code, alert.IsOutage, alert.StillFails));
 
         // The next night would install the same packages successfully, because checks that already fail don't count.
-        await fleet.Until(() => fleet.Machine("web"), found => FollowUpProbes.WatchOf(found) is { IsWorse: true }, "the mark");
+        await fleet.Until(() => fleet.Machine("web"), found => FollowUpProbes.WatchOf(found) is { IsUnhealthy: true }, "the mark");
         Assert.Equal(["web still-worse"], (await fleet.RunNow(await fleet.Add(fleet.Nightly()))).Ends());
         fleet.Publish("libtls");
         afterUpdate = new() { Before = Before, Failed = Dead, InDoubt = true };
@@ -207,7 +208,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         Assert.Contains("A held update is tried again", held.Cure);
         Assert.False(held.IsOutage);
 
-        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
+        var holds = fleet.Grains.GetGrain<IHoldsGrain>(0);
         await holds.Remove(Assert.Single(await holds.All()).Id);
 
         var released = await AlertWhen(alert => alert.Text != held.Text, "the release in the alert");
@@ -253,13 +254,13 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_host_of_a_VM_with_its_own_agent_settles_the_snapshots_after_the_second_look(bool isWorse)
+    public async Task The_host_of_a_VM_with_its_own_agent_settles_the_snapshots_after_the_second_look(bool isUnhealthy)
     {
         var vm = Guest("vm") with { Type = GuestType.Qemu, SmbiosUuid = $"{Guid.NewGuid()}" };
         await fleet.AddCluster(1, vm);
         await fleet.AddAgentInside(vm);
         await Upgrade();
-        failing = isWorse ? Dead : [];
+        failing = isUnhealthy ? Dead : [];
         await fleet.End(await fleet.Install($"{vm.Vmid}"));
         await fleet.Pass(TimeSpan.FromSeconds(3));
         Assert.DoesNotContain(fleet.Done, work => work.Job is PruneSnapshots or SettleSnapshots);
@@ -267,12 +268,12 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         await Later(TimeSpan.FromMinutes(2));
         var settled = await fleet.Until(
             () => Task.FromResult(fleet.Done.Select(work => work.Job).OfType<SettleSnapshots>().ToArray()), jobs => jobs is not [], "the host");
-        Assert.Equal((vm.Vmid, isWorse, !isWorse), (Assert.Single(settled).Vmid, settled[0].Keep, settled[0].Prune));
+        Assert.Equal((vm.Vmid, isUnhealthy, !isUnhealthy), (Assert.Single(settled).Vmid, settled[0].Keep, settled[0].Prune));
 
         // The host must not take the backup before a further update for the last good one.
         fleet.Publish("libzstd1");
         await fleet.End(await fleet.Install($"{vm.Vmid}"));
-        Assert.Equal(isWorse, fleet.Done.Last(work => work.Job is ProtectGuest).Job.Protection!.KeepsEarlier);
+        Assert.Equal(isUnhealthy, fleet.Done.Last(work => work.Job is ProtectGuest).Job.Protection!.KeepsEarlier);
     }
 
     [Fact]
@@ -310,5 +311,5 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     private async Task<AgentRow> Row() => AgentRow.Of(await fleet.Machine("web"))!;
 
     private async Task<string[]> Held() =>
-        [.. (await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All()).SelectMany(hold => hold.PackageNames)];
+        [.. (await fleet.Grains.GetGrain<IHoldsGrain>(0).All()).SelectMany(hold => hold.PackageNames)];
 }

@@ -45,7 +45,7 @@ public sealed class WatchOnlyTests : IAsyncLifetime
             Assert.Equal(JobCode.WatchOnly, await Refusal(target, WorkKind.Install));
             Assert.Equal(JobCode.WatchOnly, await Refusal(target, WorkKind.Download));
             var restart = OperationTarget.Of(target).Value!.Reboot(fleet.NewId(), null, 600, 0, "admin", fleet.Now);
-            var (forced, _) = await fleet.Grains.StartRestart(restart, target, force: true, TimeProvider.System);
+            var (forced, _) = await fleet.Grains.StartReboot(restart, target, force: true, TimeProvider.System);
             Assert.Equal(JobCode.WatchOnly, forced.Refusal?.Code);
             Assert.Equal(JobCode.WatchOnly, (await fleet.Grains.Queue(restart)).Refusal?.Code);
         }

@@ -185,7 +185,7 @@ internal sealed partial class DrainKeeper(PveNode node, JobJournal jobs, ILogger
             return true;
         }
 
-        return jobs.Find(reboot) is { End: { Code: not JobCode.WorseAfterRestart } end, Started: { } started } entry
+        return jobs.Find(reboot) is { End: { Code: not JobCode.UnhealthyAfterReboot } end, Started: { } started } entry
             && end.CompletedAt - started.At < TimeSpan.FromSeconds(entry.Received.Job.TimeoutSeconds) + LateBy;
     }
 

@@ -91,10 +91,10 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
     {
         var comparison = new FollowUpComparison(order);
         var before = order.Before.ToChecks();
-        for (var triesLeft = order.Look!.IsWorse ? 1 : FollowUpTries; ; triesLeft--)
+        for (var triesLeft = order.Look!.IsUnhealthy ? 1 : FollowUpTries; ; triesLeft--)
         {
             var outcome = comparison.Judge(await Observer.Observe(before));
-            if (outcome.Failed is [] || (triesLeft is 1 && (order.Look.IsWorse || outcome.Doubt is not null || !weighsProviders)))
+            if (outcome.Failed is [] || (triesLeft is 1 && (order.Look.IsUnhealthy || outcome.Doubt is not null || !weighsProviders)))
             {
                 return outcome;
             }

@@ -118,6 +118,6 @@ internal sealed class RunCheck(
 
         var spared = rows.Where(row => row is ["left", _, _]);
         sentences.AddRange(spared.Select(row => PlainText.Of($"Not restarted: {row[1]} ({row[2]}).", 200)));
-        entry.Finish(JobOutcome.Failed, string.Join(' ', sentences), code: JobCode.WorseAfterRun, evidence: evidence);
+        entry.Finish(JobOutcome.Failed, string.Join(' ', sentences), code: JobCode.UnhealthyAfterRun, evidence: evidence);
     }
 }

@@ -60,7 +60,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
         described = described?.Select(own.WithoutFalseTrial).ToList();
         (machine, described) = await WithOldCode(machine, described, cancellationToken);
         var storages = Storages.Read(files, node, texts, problems);
-        var dueBackup = await backupJobs.DueDuringRestart([.. (guests ?? []).Select(guest => guest.Vmid)], cancellationToken);
+        var dueBackup = await backupJobs.DueDuringReboot([.. (guests ?? []).Select(guest => guest.Vmid)], cancellationToken);
         var drain = ReadDrain(problems);
         var whole = new Inventory(
             clock.GetUtcNow(), agentVersion, Hostname(problems), version, host.BootId(), seen, described, Shortened(problems))

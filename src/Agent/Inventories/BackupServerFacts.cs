@@ -40,7 +40,7 @@ internal sealed class BackupServerFacts(Host host)
     }
 
     /// <summary>Why the machine must not be restarted now; null when it has no Backup Server, or that is known to be idle.</summary>
-    public string? RestartObstacle()
+    public string? RebootObstacle()
     {
         var problems = new List<string>();
         if (!IsThere(problems))

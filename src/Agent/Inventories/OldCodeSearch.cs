@@ -55,18 +55,18 @@ internal sealed class OldCodeSearch(Host host, TimeSpan interval, TimeProvider c
             remembered[container.Vmid] = new(container.First?.StartTime, began, pass.Containers[container.Vmid].Report(seen.BootedAt));
         }
 
-        var reasons = RestartReasons.Of(pass.OldVms, pass.OldMonitors, pass.Host.Services, microcode.NewerThan(seen.BootedAt));
-        var found = RestartReasons.Add(seen with { OldCode = pass.Host.Report(seen.BootedAt) }, reasons, pass.RestartProblem);
-        var hasOneReason = seen.RebootRequired is false && pass.RestartProblem is null && reasons.Count is 1;
-        return RestartReasons.WithCephDaemons(found, pass.Host.Services, hasOneReason);
+        var reasons = RebootReasons.Of(pass.OldVms, pass.OldMonitors, pass.Host.Services, microcode.NewerThan(seen.BootedAt));
+        var found = RebootReasons.Add(seen with { OldCode = pass.Host.Report(seen.BootedAt) }, reasons, pass.RebootProblem);
+        var hasOneReason = seen.RebootRequired is false && pass.RebootProblem is null && reasons.Count is 1;
+        return RebootReasons.WithCephDaemons(found, pass.Host.Services, hasOneReason);
     }
 
     /// <summary>The same for a machine outside Proxmox VE. There only microcode is a reason for a restart.</summary>
     public async Task<HostSeen> LookAtMachine(HostSeen seen, CancellationToken cancellationToken)
     {
         var pass = await Pass([], [], cancellationToken);
-        var reasons = RestartReasons.Of([], [], [], microcode.NewerThan(seen.BootedAt));
-        return RestartReasons.Add(seen with { OldCode = pass.Host.Report(seen.BootedAt) }, reasons, problem: null);
+        var reasons = RebootReasons.Of([], [], [], microcode.NewerThan(seen.BootedAt));
+        return RebootReasons.Add(seen with { OldCode = pass.Host.Report(seen.BootedAt) }, reasons, problem: null);
     }
 
     // Each regular inventory reads all containers. A campaign asks for one every few seconds, and those read only what has changed.

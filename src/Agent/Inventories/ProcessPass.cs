@@ -36,7 +36,7 @@ internal sealed class ProcessPass(string hostProc, string kernelProc, IReadOnlyC
     public SortedSet<int> OldMonitors { get; } = [];
 
     /// <summary>Why it is not known whether old code is a reason for a restart of the host; null when it is known.</summary>
-    public string? RestartProblem { get; private set; }
+    public string? RebootProblem { get; private set; }
 
     /// <summary>The directory of the process that is being read; null when none is.</summary>
     public string? Current => current;
@@ -93,7 +93,7 @@ internal sealed class ProcessPass(string hostProc, string kernelProc, IReadOnlyC
     private void FailHost(string problem)
     {
         Host.Fail(problem);
-        RestartProblem ??= problem;
+        RebootProblem ??= problem;
     }
 
     // The first process says what stands above lxc/VMID.
@@ -209,9 +209,9 @@ internal sealed class ProcessPass(string hostProc, string kernelProc, IReadOnlyC
         {
             LookAtHelper(process, container, OldMonitors);
         }
-        else if (Look(process, group, pid is 1, Host) is { } problem && RestartReasons.IsReason(ProcessGroups.ServiceOf(group)))
+        else if (Look(process, group, pid is 1, Host) is { } problem && RebootReasons.IsReason(ProcessGroups.ServiceOf(group)))
         {
-            RestartProblem ??= problem;
+            RebootProblem ??= problem;
         }
     }
 

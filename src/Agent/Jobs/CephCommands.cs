@@ -55,9 +55,9 @@ internal sealed class CephRestartCommand(Host host, NodeName node, RestartCeph j
     {
         var pass = new ProcessPass(host.At("/proc"), "/proc", []);
         await new BoundedReads(Limit, "a process hangs").Read("/proc", () => pass.Run([], []), cancellationToken);
-        if (!pass.Host.Services.Select(RestartReasons.CephDaemonOf).Contains(job.Daemon))
+        if (!pass.Host.Services.Select(RebootReasons.CephDaemonOf).Contains(job.Daemon))
         {
-            return pass.RestartProblem is { } problem ? CommandLook.Unknown(problem) : CommandLook.Done;
+            return pass.RebootProblem is { } problem ? CommandLook.Unknown(problem) : CommandLook.Done;
         }
 
         var command = await Command(cancellationToken);

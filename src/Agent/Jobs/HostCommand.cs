@@ -90,7 +90,7 @@ internal static class HostCommandVerdict
             case var _ when world.AsAsked is true:
                 return new(JobOutcome.Succeeded, seen.AnotherBoot ? "the host itself was rebooted meanwhile" : null);
             case { AnotherBoot: true } when world.AsAsked is false:
-                return SeenEnd.Of(new Cause(JobCode.HostRestarted, $"the host itself was rebooted while {command.Name} ran, and {still}"));
+                return SeenEnd.Of(new Cause(JobCode.HostRebooted, $"the host itself was rebooted while {command.Name} ran, and {still}"));
             default:
                 // Its worker may go on without it.
                 return seen.IsLate ? Late($"{command.Name} was ended from outside, and {still}") : null;

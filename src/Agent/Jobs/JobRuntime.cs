@@ -471,7 +471,7 @@ internal sealed partial class JobRuntime(JobJournal journal, PatchHandler patche
     // The server sends no probes for a machine in which no command may run.
     private static Task CallOff(JournalEntry entry)
     {
-        entry.Finish(JobOutcome.Cancelled, "It is not known what runs there: no command may run in it.", code: JobCode.RestartPostponed);
+        entry.Finish(JobOutcome.Cancelled, "It is not known what runs there: no command may run in it.", code: JobCode.RebootPostponed);
         return Task.CompletedTask;
     }
 

@@ -71,7 +71,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
 
             // Not ended with the agent, which the restart itself ends.
             var end = await new Programs(host).Run(
-                "sh", ["-c", ClaimAndRestart, "nannyagent-job", entry.Run.Claim], CommandLimit, OutputLimit, CancellationToken.None, shown: "systemctl reboot").WaitAsync(stopping);
+                "sh", ["-c", ClaimAndReboot, "nannyagent-job", entry.Run.Claim], CommandLimit, OutputLimit, CancellationToken.None, shown: "systemctl reboot").WaitAsync(stopping);
             stopping.ThrowIfCancellationRequested();
             if (end is { ExitCode: > 0 and < SignalCodes, Problem: { } problem })
             {
@@ -205,7 +205,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
         }
 
         var inContainer = isProxmox ? await new ContainerBackupServers(host, Probe, clock).HostObstacle(stopping) : null;
-        var obstacle = inContainer ?? new BackupServerFacts(host).RestartObstacle();
+        var obstacle = inContainer ?? new BackupServerFacts(host).RebootObstacle();
         return obstacle is null ? null : Cause.NotReady($"not rebooted: {obstacle}");
     }
 
@@ -217,7 +217,7 @@ internal sealed partial class RebootHostHandler(Host host, bool isProxmox, TimeP
 
     // The run's claim is made by the very process that becomes systemctl: an agent that finds it missing can make it, and then knows that
     // nothing was or will be begun.
-    private const string ClaimAndRestart = """mkdir "$1" && exec systemctl reboot""";
+    private const string ClaimAndReboot = """mkdir "$1" && exec systemctl reboot""";
     private const string BootTool = "proxmox-boot-tool";
     private const int SignalCodes = 129; // and more: ended by a signal
     private const int OutputLimit = 4096;

@@ -63,7 +63,10 @@ internal sealed class RollbackMemory(Host host)
         };
         var versions = reverted ?? (ofProjects.Count > 0 ? ofProjects : VersionsIn(end.StandardOutput));
         var named = versions.Count <= UndonePackages.MaxNamed ? versions : null;
-        return new(job.Id, job.Target, new(ExceptionId.Parse(job.Id.Value), type, named)) { StayedWorse = end.Code is JobCode.ProbeFailed };
+        return new(job.Id, job.Target, new(ExceptionId.Parse(job.Id.Value), type, named))
+        {
+            StayedUnhealthy = end.Code is JobCode.ProbeFailed,
+        };
     }
 
     /// <summary>Puts one on disk, and forgets the oldest beyond the limits. Repeating it changes nothing.</summary>

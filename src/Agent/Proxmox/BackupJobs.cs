@@ -26,7 +26,7 @@ internal sealed class BackupJobs(Host host, NodeName node, BoundedReads reads, T
     public static readonly TimeSpan StartDelay = TimeSpan.FromMinutes(1);
 
     // Moving the guests away, the restart, and their way back usually take less.
-    private static readonly TimeSpan RestartTime = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan RebootTime = TimeSpan.FromMinutes(15);
 
     // A job that runs this often loses little with one run, and might never leave time for a restart.
     private static readonly TimeSpan Frequent = TimeSpan.FromHours(2);
@@ -71,13 +71,13 @@ internal sealed class BackupJobs(Host host, NodeName node, BoundedReads reads, T
     }
 
     /// <summary>Says why a restart of this node now could cost one of these guests its backup; null when it could not.</summary>
-    public async Task<string?> DueDuringRestart(IReadOnlyList<Vmid> guests, CancellationToken cancellationToken)
+    public async Task<string?> DueDuringReboot(IReadOnlyList<Vmid> guests, CancellationToken cancellationToken)
     {
         try
         {
             var next = await NextRuns(job => guests.Any(job.Includes), cancellationToken);
             var rare = next.Where(run => run.Following is not { } following || following - run.At > Frequent);
-            return rare.FirstOrDefault(run => run.At < clock.GetUtcNow() + RestartTime)?.Text;
+            return rare.FirstOrDefault(run => run.At < clock.GetUtcNow() + RebootTime)?.Text;
         }
         catch (UnreadableException e)
         {

@@ -44,7 +44,7 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
         if (entry.Received.Job.RestartCheck is not null && end.Outcome is JobOutcome.Failed && step.Started is null)
         {
             // An unattended reboot that never began has not failed; it is called off.
-            var code = end.Code is JobCode.RestartNeedsPerson ? end.Code : JobCode.RestartPostponed;
+            var code = end.Code is JobCode.RebootNeedsPerson ? end.Code : JobCode.RebootPostponed;
             entry.Finish(JobOutcome.Cancelled, end.Detail, code: code);
         }
         else if (end.Outcome is not JobOutcome.Succeeded)
@@ -244,7 +244,7 @@ internal sealed class RebootCheck(Host host, PveGuest? guest, HealthChecker chec
         }
 
         entry.Finish(
-            JobOutcome.Failed, detail, ownReboot?.ExitCode, warning: ownReboot?.Warning, code: JobCode.WorseAfterRestart,
+            JobOutcome.Failed, detail, ownReboot?.ExitCode, warning: ownReboot?.Warning, code: JobCode.UnhealthyAfterReboot,
             evidence: evidence);
     }
 }

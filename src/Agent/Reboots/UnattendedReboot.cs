@@ -51,7 +51,7 @@ internal sealed class UnattendedReboot(
             {
                 var obstacle = await FindObstacleInside(check);
                 var waited = clock.GetElapsedTime(began);
-                if (obstacle is not { Code: JobCode.RestartPostponed } || waited >= ShortJobs || waited >= wait)
+                if (obstacle is not { Code: JobCode.RebootPostponed } || waited >= ShortJobs || waited >= wait)
                 {
                     return obstacle;
                 }
@@ -61,7 +61,7 @@ internal sealed class UnattendedReboot(
         }
         catch (StepException failure)
         {
-            return new(JobCode.RestartPostponed, $"It is not known what runs there: {PlainText.Of(failure.Message, 300).TrimEnd('.')}.");
+            return new(JobCode.RebootPostponed, $"It is not known what runs there: {PlainText.Of(failure.Message, 300).TrimEnd('.')}.");
         }
     }
 
@@ -77,7 +77,7 @@ internal sealed class UnattendedReboot(
         // What needs a person is named first, because it would still be there when the rest has gone.
         var lasting = Array.FindAll(obstacles, obstacle => obstacle.NeedsPerson);
         var named = (lasting is [] ? obstacles : lasting).Take(MostNamed).Select(obstacle => obstacle.Message);
-        return new(lasting is [] ? JobCode.RestartPostponed : JobCode.RestartNeedsPerson, string.Join(' ', named));
+        return new(lasting is [] ? JobCode.RebootPostponed : JobCode.RebootNeedsPerson, string.Join(' ', named));
     }
 
     private async Task<Cause?> FindObstacleOnHost(PveGuest target, JournalEntry step, TimeSpan wait)
@@ -92,12 +92,12 @@ internal sealed class UnattendedReboot(
         var file = await target.Read();
         if (file.Conf.Lock is { } held)
         {
-            return new(JobCode.RestartPostponed, $"It is locked ({held}).");
+            return new(JobCode.RebootPostponed, $"It is locked ({held}).");
         }
 
         if (file.PendingKeys.Length > 0)
         {
-            return new(JobCode.RestartNeedsPerson, "It has pending changes in Proxmox VE, which a reboot applies. Reboot it yourself.");
+            return new(JobCode.RebootNeedsPerson, "It has pending changes in Proxmox VE, which a reboot applies. Reboot it yourself.");
         }
 
         return null;

@@ -11,7 +11,7 @@ internal sealed class CheckWrites : IUpdateStep
 
         // An agent of an earlier release may have begun the rollback already.
         var isTooLate = update.Journal.Has("ha") && !update.Journal.Has("writes");
-        if (!evidence.LeavesWorse() || evidence.InDoubt || isTooLate || FindSnapshotTime(update) is not { } since)
+        if (!evidence.LeavesUnhealthy() || evidence.InDoubt || isTooLate || FindSnapshotTime(update) is not { } since)
         {
             return;
         }

@@ -52,7 +52,7 @@ internal sealed class CheckDatabases : IUpdateStep
     {
         var evidence = update.Evidence;
         var hasSnapshot = evidence.Snapshot is not null || update.Job.Protection!.SnapshotAt is not null;
-        var isRollbackDue = evidence.LeavesWorse() && evidence.NoRollback is null && hasSnapshot;
+        var isRollbackDue = evidence.LeavesUnhealthy() && evidence.NoRollback is null && hasSnapshot;
         if (!update.Journal.Has(RecordDatabases.Step) || update.Effect is PatchEffect.Nothing || isRollbackDue)
         {
             return;
@@ -76,7 +76,7 @@ internal sealed class CheckDatabases : IUpdateStep
         if (lost.Any(IsUnread))
         {
             update.Warn(Unchecked);
-            lost = Array.FindAll(lost, result => !IsUnread(result) || !evidence.LeavesWorse());
+            lost = Array.FindAll(lost, result => !IsUnread(result) || !evidence.LeavesUnhealthy());
         }
 
         update.Evidence = UpdateVerdict.WithLostDatabases(evidence, lost.ToProbes());
@@ -94,7 +94,7 @@ internal sealed class CheckDatabases : IUpdateStep
     private static async Task<HealthResult[]> FindLost(ProtectedUpdate update, FactSheet before, string step)
     {
         var after = TryParse(await update.Journal.Once(step, () => RecordDatabases.TakeFingerprints(update)));
-        var lost = LostDatabases.Find(before, after, isHealthy: !update.Evidence.LeavesWorse());
+        var lost = LostDatabases.Find(before, after, isHealthy: !update.Evidence.LeavesUnhealthy());
         return [.. lost.IntersectBy(RecordDatabases.ListDatabases(update), result => result.Id)];
     }
 

@@ -93,7 +93,7 @@ internal static class DownloadVerdict
         }
 
         // The list is missing where the script can't tell what runs old code.
-        return IsEmptyList(root, "services_restartable") ? new(end, AsInstallation(root, keepsLists: true, WriteNoRestart)) : null;
+        return IsEmptyList(root, "services_restartable") ? new(end, AsInstallation(root, keepsLists: true, WriteNoReboot)) : null;
     }
 
     /// <summary>The fingerprint of a dry run's plan; null when any part of it can't be read.</summary>
@@ -157,7 +157,7 @@ internal static class DownloadVerdict
         writer.WriteEndObject();
     }
 
-    private static void WriteNoRestart(Utf8JsonWriter writer)
+    private static void WriteNoReboot(Utf8JsonWriter writer)
     {
         writer.WriteStartArray("services_restarted");
         writer.WriteEndArray();

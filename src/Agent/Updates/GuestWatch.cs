@@ -24,13 +24,13 @@ internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder o
             return;
         }
 
-        var isWorse = outcome.Failed is not [];
+        var isUnhealthy = outcome.Failed is not [];
         string? warning = null;
         try
         {
-            await Settle(keep: isWorse, prune: !isWorse && !order.Look!.IsWorse);
+            await Settle(keep: isUnhealthy, prune: !isUnhealthy && !order.Look!.IsUnhealthy);
         }
-        catch (StepException failure) when (isWorse)
+        catch (StepException failure) when (isUnhealthy)
         {
             warning = failure.Message; // the next look tries again, and a person must hear of this one
         }
@@ -124,7 +124,7 @@ internal sealed class GuestWatch(PveGuest guest, JobId update, ProtectionOrder o
         finally
         {
             // Also when a backup's lock has refused the above, but only when the failure is first found.
-            if (order.Look is not { IsWorse: true })
+            if (order.Look is not { IsUnhealthy: true })
             {
                 var backup = guest.Node.Backups.List(guest.Vmid).LastOrDefault(tracked => tracked.Point.At >= update.Time)?.Point;
                 await new OwnersBackups(guest).ReportBackupOfBadUpdate((snapshot ?? backup)?.At ?? update.Time, until: null);

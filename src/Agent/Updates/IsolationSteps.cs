@@ -105,7 +105,7 @@ internal sealed class Isolate : IUpdateStep
         if (checks.Failed is [_, ..])
         {
             update.Evidence = update.Evidence with { Failed = checks.Failed, NoRollback = Evidence.NothingInstalled };
-            update.Refuse(new(JobCode.WorseAfterRestart, "its services did not come back from their restart, so nothing was installed"));
+            update.Refuse(new(JobCode.UnhealthyAfterReboot, "its services did not come back from their restart, so nothing was installed"));
         }
     }
 }

@@ -33,7 +33,7 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
     public IEnumerable<string?> Warnings => ends.Select(end => end.End.Warning);
 
     private bool IsAllUndone => undone is not [] && undone.All(end => end.Evidence.RolledBack)
-        && kept.All(end => end.Effect is PatchEffect.Nothing && !end.Evidence.LeavesWorse());
+        && kept.All(end => end.Effect is PatchEffect.Nothing && !end.Evidence.LeavesUnhealthy());
 
     private bool IsPartlyUndone => undone is not [] && !IsAllUndone;
 
@@ -69,7 +69,7 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
             return saved with { Failed = FailedIn(undone), RolledBack = true, StillFailing = undone[^1].Evidence.StillFailing };
         }
 
-        ProjectEnd[] worse = [.. kept.Where(end => end.Evidence.LeavesWorse())];
+        ProjectEnd[] worse = [.. kept.Where(end => end.Evidence.LeavesUnhealthy())];
         if (worse is [{ Evidence: var own }, ..])
         {
             // The way back begins where the first of them did.
@@ -160,7 +160,7 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
     // The turn that the task's message is about counts, and a rollback only counts as lossless if each one was.
     private IsolationReport? JoinIsolations()
     {
-        var told = kept.Where(end => end.Evidence.LeavesWorse()).Concat(undone).Concat(ends.Reverse());
+        var told = kept.Where(end => end.Evidence.LeavesUnhealthy()).Concat(undone).Concat(ends.Reverse());
         if (told.Select(end => end.Evidence.Isolation).OfType<IsolationReport>().FirstOrDefault() is not { } report)
         {
             return null;
@@ -199,9 +199,9 @@ internal sealed class JoinedProjects(IReadOnlyList<ProjectEnd> ends, IReadOnlyLi
     // The task has one message. Probes that fail are in it whatever else has failed.
     private IEnumerable<string> OtherFailures()
     {
-        var hasWorse = kept.Any(end => end.Evidence.LeavesWorse()) || (IsPartlyUndone && StillWrong() is not []);
-        var untold = ends.Where(end => end.Problem is not null && !end.Evidence.LeavesWorse())
-            .Where(end => hasWorse || (!end.IsUndone && !ReferenceEquals(end, Failing)));
+        var hasUnhealthy = kept.Any(end => end.Evidence.LeavesUnhealthy()) || (IsPartlyUndone && StillWrong() is not []);
+        var untold = ends.Where(end => end.Problem is not null && !end.Evidence.LeavesUnhealthy())
+            .Where(end => hasUnhealthy || (!end.IsUndone && !ReferenceEquals(end, Failing)));
         foreach (var end in untold)
         {
             yield return end.Problem!;

@@ -49,7 +49,7 @@ internal sealed class ProjectTurns(ProtectedUpdate whole, JournalEntry entry, Pa
     }
 
     // Unlike projects, steps share their libraries and their package manager.
-    private static bool EndsSteps(ProjectEnd ended) => ended.Evidence.LeavesWorse()
+    private static bool EndsSteps(ProjectEnd ended) => ended.Evidence.LeavesUnhealthy()
         || (ended.Effect is PatchEffect.Broken && !ended.IsUndone) || (ended.Project.IsOfDistribution && ended.Evidence.RolledBack);
 
     private async Task<ProjectEnd> Turn(string step, ProjectPlan project, List<ProjectEnd> earlier, CancellationToken stopping)
@@ -89,7 +89,7 @@ internal sealed class ProjectTurns(ProtectedUpdate whole, JournalEntry entry, Pa
         var installation = turn.AsStep();
         var report = EndReport.Of(installation, installation.End!);
         var ended = new ProjectEnd(project, turn.End!, report, PatchResult.Of(job, report)) { HasTriedRollback = journal.Has("rollback") };
-        if (first is not null && ended.Evidence.Snapshot is { } snapshot && !ended.Evidence.LeavesWorse())
+        if (first is not null && ended.Evidence.Snapshot is { } snapshot && !ended.Evidence.LeavesUnhealthy())
         {
             var problem = await whole.Journal.Once($"{step}-snapshot-removed", () => Remove(snapshot));
             whole.Warn(problem is "" ? null : problem);

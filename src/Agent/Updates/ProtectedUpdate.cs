@@ -117,7 +117,7 @@ internal sealed class ProtectedUpdate(
     public IReadOnlyList<Obstacle> Obstacles { get; set; } = [];
 
     /// <summary>How the stop and start of a release upgrade went; null when there was none.</summary>
-    public RestartEnd? Restart { get; set; }
+    public RebootEnd? Restart { get; set; }
 
     /// <summary>The end of the job that has prepared this update; null when there is none.</summary>
     public JobEnd? Preparation => entry.EndOf(UpdatePart.PreparationOf(job.Id));
@@ -170,7 +170,7 @@ internal sealed class ProtectedUpdate(
         var removedKernels = Kernels is null ? [] : await Kernels.AfterInstallation(this, stopping);
         if (job.IsOfRelease)
         {
-            await Run([new RestartAfterUpgrade(), new CommandAfter(), new ProbeAfterUpgrade()], stopping);
+            await Run([new RebootAfterUpgrade(), new CommandAfter(), new ProbeAfterUpgrade()], stopping);
             await Run([new CheckWrites(), new Judge(), new TidyAfterUpgrade()], stopping);
         }
         else
@@ -300,7 +300,7 @@ internal sealed class ProtectedUpdate(
         {
             await Run([new Judge(), new Tidy()], stopping);
         }
-        else if (Evidence.LeavesWorse() && Evidence.Snapshot is not null)
+        else if (Evidence.LeavesUnhealthy() && Evidence.Snapshot is not null)
         {
             await Warn(() => guest!.Keep(RestorePoint.NameFor(job.Id)));
         }

@@ -52,7 +52,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
     public void Dispose() => room.Dispose();
 
     private static bool IsRebootOrRunCheck(Job job, ProtectionOrder order) =>
-        job is RebootGuest or RebootHost || order.Look is { IsAroundRestart: true } or { IsAfterRun: true };
+        job is RebootGuest or RebootHost || order.Look is { IsAroundReboot: true } or { IsAfterRun: true };
 
     private async Task Dispatch(Job job, JournalEntry entry, JobProgress progress, CancellationToken stopping)
     {
@@ -225,7 +225,7 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 await new RunCheck(guest, checker, order, entry, steps, new(entry, progress)).Run();
             }
         }
-        else if (order.Look is { IsAroundRestart: true })
+        else if (order.Look is { IsAroundReboot: true })
         {
             await check.RunAlone(progress);
         }
@@ -359,8 +359,8 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 await new PointRemoval(guest).Run(removal);
             }
 
-            var hostRestarted = entry.Started!.BootId != host.BootId();
-            if (wasRunning && hostRestarted)
+            var hostRebooted = entry.Started!.BootId != host.BootId();
+            if (wasRunning && hostRebooted)
             {
                 await guest.Start();
             }

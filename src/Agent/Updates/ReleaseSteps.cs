@@ -73,7 +73,7 @@ internal sealed class CheckBackup : IUpdateStep
 }
 
 /// <summary>Stops and starts an upgraded container. One that is half upgraded is not stopped: it might never start again.</summary>
-internal sealed class RestartAfterUpgrade : IUpdateStep
+internal sealed class RebootAfterUpgrade : IUpdateStep
 {
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
@@ -83,7 +83,7 @@ internal sealed class RestartAfterUpgrade : IUpdateStep
         }
 
         update.Show(UpgradeTitles.Restart);
-        update.Restart = await new UpgradeRestart(update.Guest!, update.Journal).Run();
+        update.Restart = await new UpgradeReboot(update.Guest!, update.Journal).Run();
         update.Runs.Log.Heading(UpgradeTitles.Restart);
         update.Runs.Log.Add($"Container {update.Guest!.Vmid}: {update.Restart.Problem ?? "it was stopped and started"}\n");
     }
@@ -126,10 +126,10 @@ internal sealed class ProbeAfterUpgrade : IUpdateStep
         }
     }
 
-    private static async Task<Evidence> Probe(ProtectedUpdate update, RestartEnd restart, CheckId[] removed)
+    private static async Task<Evidence> Probe(ProtectedUpdate update, RebootEnd restart, CheckId[] removed)
     {
-        var hostRestarted = await update.StartAfterBoot();
-        var probed = await update.Checker.CheckAfter(update.Evidence.Before!, restart.WasStopped || hostRestarted, removed: removed);
+        var hostRebooted = await update.StartAfterBoot();
+        var probed = await update.Checker.CheckAfter(update.Evidence.Before!, restart.WasStopped || hostRebooted, removed: removed);
         update.Warn(probed.Warning);
 
         // A container that is stopped again can't be looked at later.
@@ -141,7 +141,7 @@ internal sealed class ProbeAfterUpgrade : IUpdateStep
         // Our own shutdown is a task too, and the times of tasks have whole seconds.
         var stoppedBy = update.Guest!.StoppedBy(restart.EndedAt.AddSeconds(2));
         var evidence = UpdateVerdict.Probed(update.Evidence, PatchEffect.Changed, probed, detail: null, stoppedBy);
-        return await ProbeAfter.WeighProviders(update, UpdateVerdict.WithRestart(evidence, restart.Problem));
+        return await ProbeAfter.WeighProviders(update, UpdateVerdict.WithReboot(evidence, restart.Problem));
     }
 }
 
@@ -157,7 +157,7 @@ internal sealed class TidyAfterUpgrade : IUpdateStep
             return;
         }
 
-        await update.Warn(new UpgradeRestart(update.Guest!, update.Journal).ReturnToHa);
+        await update.Warn(new UpgradeReboot(update.Guest!, update.Journal).ReturnToHa);
         if (await RemoveDownload(update) is { } reason)
         {
             update.Warn($"the download was not removed ({PlainText.Of(reason, 300)}); remove {Download} in the container");

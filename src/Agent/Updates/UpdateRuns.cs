@@ -204,8 +204,8 @@ internal sealed class UpdateRuns(
     private async Task<JournalEntry> Command(string name, PatchJob job, UpdateCommand command, string? result, bool boots)
     {
         // One that has begun needs no script any more.
-        var hostRestarted = entry.Within(name).Started is null && entry.Within(name).End is null && await StartAfterBoot();
-        var script = CommandScript.Of(command, job.Part?.Update ?? taskId ?? job.Id, job.Source, result, boots || hostRestarted);
+        var hostRebooted = entry.Within(name).Started is null && entry.Within(name).End is null && await StartAfterBoot();
+        var script = CommandScript.Of(command, job.Part?.Update ?? taskId ?? job.Id, job.Source, result, boots || hostRebooted);
         var alone = job with
         {
             Script = new("command.sh", Convert.ToHexStringLower(SHA256.HashData(script))),

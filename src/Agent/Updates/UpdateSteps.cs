@@ -188,13 +188,13 @@ internal sealed class ProbeAfter : IUpdateStep
     {
         var end = update.Installation.End!;
         var before = update.Evidence.Before!;
-        var hostRestarted = await update.StartAfterBoot();
+        var hostRebooted = await update.StartAfterBoot();
         if (effect is not PatchEffect.Broken && update.Whole is null)
         {
             update.Progress.Settling();
         }
 
-        var probed = await update.Checker.CheckAfter(before, isBooting: hostRestarted, only);
+        var probed = await update.Checker.CheckAfter(before, isBooting: hostRebooted, only);
         var restarted = probed.Restarted;
 
         // A container that is stopped again can't be looked at later.
@@ -244,7 +244,7 @@ internal sealed class Judge : IUpdateStep
             await update.Warn(() => update.Checker.NeverRestartAgain(update.Evidence.ListServicesDownAfterRollback()));
         }
 
-        if (sequel is PostUpdateAction.RollBack or PostUpdateAction.Keep && update.Evidence.LeavesWorse())
+        if (sequel is PostUpdateAction.RollBack or PostUpdateAction.Keep && update.Evidence.LeavesUnhealthy())
         {
             await update.Warn(() => update.Guest!.Keep(update.Evidence.Snapshot!.Name));
         }
@@ -261,7 +261,7 @@ internal sealed class Judge : IUpdateStep
 
         if (sequel is not PostUpdateAction.Keep && update is { Whole: null, Guest: { } guest, Job.Protection.KeepsEarlier: true })
         {
-            await update.Warn(() => ThrowIfStillWorse(guest));
+            await update.Warn(() => ThrowIfStillUnhealthy(guest));
         }
 
         if (sequel is PostUpdateAction.Prune && update.Whole is null)
@@ -275,7 +275,7 @@ internal sealed class Judge : IUpdateStep
     private static async Task ReviewBackups(ProtectedUpdate update, PveGuest guest)
     {
         var evidence = update.Evidence;
-        if (evidence.LeavesWorse())
+        if (evidence.LeavesUnhealthy())
         {
             guest.Node.Backups.SetKept(guest.Vmid, isKept: true);
             if (evidence.Backup is { } backup && guest.Node.Backups.Find(guest.Vmid, backup.Name) is null)
@@ -286,13 +286,14 @@ internal sealed class Judge : IUpdateStep
 
         if (!evidence.IsCleared())
         {
-            var rolledBackAt = evidence.LeavesWorse() ? null : update.Journal.EndedAt(evidence.RolledBack ? "rollback" : RepairStep.Ended);
+            var rolledBackAt =
+                evidence.LeavesUnhealthy() ? null : update.Journal.EndedAt(evidence.RolledBack ? "rollback" : RepairStep.Ended);
             update.Warn(await new OwnersBackups(guest).ReportBackupOfBadUpdate(update.Installation.End!.StartedAt, rolledBackAt));
         }
     }
 
     // What an earlier update broke has "failed before", so this one passes its probes.
-    private static async Task ThrowIfStillWorse(PveGuest guest)
+    private static async Task ThrowIfStillUnhealthy(PveGuest guest)
     {
         if (Array.Find((await guest.Read()).Ours(), snapshot => snapshot.Kept) is { } kept)
         {

@@ -123,7 +123,7 @@ internal static class UpdateVerdict
     }
 
     /// <summary>Adds that the guest was not stopped after its upgrade, if so. It is not known then whether it would start.</summary>
-    public static Evidence WithRestart(Evidence probed, string? problem)
+    public static Evidence WithReboot(Evidence probed, string? problem)
     {
         if (problem is null || probed.Failed is not [])
         {
@@ -154,7 +154,7 @@ internal static class UpdateVerdict
             return evidence;
         }
 
-        var stillFailing = evidence.LeavesWorse() ? evidence.Failed! : [];
+        var stillFailing = evidence.LeavesUnhealthy() ? evidence.Failed! : [];
         return evidence with
         {
             Failed = [.. lost, .. stillFailing],

@@ -8,6 +8,7 @@ using NannyOrleans.Silo.Storage;
 using Npgsql;
 using OpenIddict.Abstractions;
 using static OpenIddict.Abstractions.OpenIddictConstants;
+using ClientPermissions = OpenIddict.Abstractions.OpenIddictConstants.Permissions;
 
 namespace NannyOrleans.Api.Accounts;
 
@@ -43,12 +44,12 @@ internal sealed partial class AccountsStart(IServiceScopeFactory scopes, IConfig
             DisplayName = "NannyOrleans host agent",
             Permissions =
             {
-                Permissions.Endpoints.DeviceAuthorization,
-                Permissions.Endpoints.Token,
-                Permissions.GrantTypes.DeviceCode,
-                Permissions.GrantTypes.RefreshToken,
-                Permissions.Prefixes.GrantType + TokenSetup.MemberGrantType,
-                Permissions.Prefixes.Scope + Registration.AgentScope,
+                ClientPermissions.Endpoints.DeviceAuthorization,
+                ClientPermissions.Endpoints.Token,
+                ClientPermissions.GrantTypes.DeviceCode,
+                ClientPermissions.GrantTypes.RefreshToken,
+                ClientPermissions.Prefixes.GrantType + TokenSetup.MemberGrantType,
+                ClientPermissions.Prefixes.Scope + Registration.AgentScope,
             },
         });
         var people = new OpenIddictApplicationDescriptor
@@ -60,19 +61,19 @@ internal sealed partial class AccountsStart(IServiceScopeFactory scopes, IConfig
             DisplayName = "Command line",
             Permissions =
             {
-                Permissions.Endpoints.Token,
-                Permissions.Endpoints.Revocation,
-                Permissions.Endpoints.Authorization,
-                Permissions.Endpoints.DeviceAuthorization,
-                Permissions.ResponseTypes.Code,
-                Permissions.GrantTypes.AuthorizationCode,
-                Permissions.GrantTypes.DeviceCode,
-                Permissions.GrantTypes.Password,
-                Permissions.GrantTypes.RefreshToken,
-                Permissions.Prefixes.Scope + TokenSetup.ApiScope,
+                ClientPermissions.Endpoints.Token,
+                ClientPermissions.Endpoints.Revocation,
+                ClientPermissions.Endpoints.Authorization,
+                ClientPermissions.Endpoints.DeviceAuthorization,
+                ClientPermissions.ResponseTypes.Code,
+                ClientPermissions.GrantTypes.AuthorizationCode,
+                ClientPermissions.GrantTypes.DeviceCode,
+                ClientPermissions.GrantTypes.Password,
+                ClientPermissions.GrantTypes.RefreshToken,
+                ClientPermissions.Prefixes.Scope + TokenSetup.ApiScope,
             },
         };
-        people.Permissions.UnionWith(TokenSetup.Scopes.Keys.Select(scope => Permissions.Prefixes.Scope + scope));
+        people.Permissions.UnionWith(TokenSetup.Scopes.Keys.Select(scope => ClientPermissions.Prefixes.Scope + scope));
         await Add(people);
 
         async Task Add(OpenIddictApplicationDescriptor client)

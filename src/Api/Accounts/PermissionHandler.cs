@@ -11,7 +11,7 @@ namespace NannyOrleans.Api.Accounts;
 /// <param name="Permission">The permission.</param>
 /// <param name="Everywhere">Whether it must reach everywhere; else on one cluster at least, and on which the endpoint looks with its <see cref="Requester"/>.</param>
 /// <param name="OrScrapeToken">Whether who shows the scrape token need be nobody.</param>
-internal sealed record PermissionRequirement(Powers Permission, bool Everywhere = false, bool OrScrapeToken = false) : IAuthorizationRequirement;
+internal sealed record PermissionRequirement(Permissions Permission, bool Everywhere = false, bool OrScrapeToken = false) : IAuthorizationRequirement;
 
 /// <summary>Lets people in where what was granted to them, and the token they show, reach.</summary>
 internal sealed class PermissionHandler(PersonAccess people) : AuthorizationHandler<PermissionRequirement>
@@ -39,7 +39,8 @@ internal sealed class PermissionHandler(PersonAccess people) : AuthorizationHand
         }
 
         // An endpoint may need several, its group's among them.
-        http?.Features.Set(requester with { Needed = requirement.Permission | (http.Features.Get<Requester>()?.Needed ?? Powers.None) });
+        http?.Features.Set(
+            requester with { Needed = requirement.Permission | (http.Features.Get<Requester>()?.Needed ?? Permissions.None) });
         context.Succeed(requirement);
     }
 
@@ -47,16 +48,16 @@ internal sealed class PermissionHandler(PersonAccess people) : AuthorizationHand
     {
         // An agent's token has a subject too, which is no account.
         var scope = ScopeOf(user);
-        if (scope is Powers.None || user.HasClaim(AgentClaims.Node) || user.GetClaim(OpenIddictConstants.Claims.Subject) is not { } id)
+        if (scope is Permissions.None || user.HasClaim(AgentClaims.Node) || user.GetClaim(OpenIddictConstants.Claims.Subject) is not { } id)
         {
             return null;
         }
 
-        return await people.Of(id) is { } standing ? new(id, standing.Name, new(standing.Grants, scope), Powers.None) : null;
+        return await people.Of(id) is { } standing ? new(id, standing.Name, new(standing.Grants, scope), Permissions.None) : null;
     }
 
     /// <summary>What the token shown is good for at most.</summary>
-    private static Powers ScopeOf(ClaimsPrincipal user) => user.HasScope(TokenSetup.ApiScope)
-        ? Powers.All
-        : TokenSetup.Scopes.Where(scope => user.HasScope(scope.Key)).Aggregate(Powers.None, (sum, scope) => sum | scope.Value);
+    private static Permissions ScopeOf(ClaimsPrincipal user) => user.HasScope(TokenSetup.ApiScope)
+        ? Permissions.All
+        : TokenSetup.Scopes.Where(scope => user.HasScope(scope.Key)).Aggregate(Permissions.None, (sum, scope) => sum | scope.Value);
 }

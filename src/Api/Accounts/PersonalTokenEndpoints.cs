@@ -9,6 +9,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using OpenIddict.Abstractions;
 using static OpenIddict.Abstractions.OpenIddictConstants;
+using Permissions = NannyOrleans.Domain.Access.Permissions;
 
 namespace NannyOrleans.Api.Accounts;
 
@@ -108,7 +109,7 @@ internal static class PersonalTokenEndpoints
             return (self, null);
         }
 
-        if (!(await authorization.AuthorizeAsync(http.User, null, new PermissionRequirement(Powers.Administer, Everywhere: true))).Succeeded)
+        if (!(await authorization.AuthorizeAsync(http.User, null, new PermissionRequirement(Permissions.Administer, Everywhere: true))).Succeeded)
         {
             return (null, TypedResults.Problem(Problems.Forbidden("Others' tokens are for administrators.")));
         }

@@ -29,10 +29,10 @@ internal static class Policies
 
     public static void AddPolicies(this IServiceCollection services)
     {
-        var administrator = Of(new PermissionRequirement(Powers.Administer, Everywhere: true));
+        var administrator = Of(new PermissionRequirement(Permissions.Administer, Everywhere: true));
         services.AddSingleton<IAuthorizationHandler, PermissionHandler>();
         services.AddAuthorizationBuilder()
-            .AddPolicy(Metrics, new AuthorizationPolicyBuilder(TokenMemory.SchemeName).AddRequirements(new PermissionRequirement(Powers.Administer, Everywhere: true, OrScrapeToken: true)).Build())
+            .AddPolicy(Metrics, new AuthorizationPolicyBuilder(TokenMemory.SchemeName).AddRequirements(new PermissionRequirement(Permissions.Administer, Everywhere: true, OrScrapeToken: true)).Build())
             .AddPolicy(Person, Of(new CallerRequirement(IsPerson, MissingRight.OfAgent)))
             .AddPolicy(SignedIn,
                 Of(new CallerRequirement(IsPerson, MissingRight.OfAgent),
@@ -46,11 +46,11 @@ internal static class Policies
     }
 
     /// <summary>Lets in people with a permission, on one cluster at least. On which, the endpoint looks with its <see cref="Requester"/>.</summary>
-    public static TBuilder Needs<TBuilder>(this TBuilder endpoint, Powers permission)
+    public static TBuilder Needs<TBuilder>(this TBuilder endpoint, Permissions permission)
         where TBuilder : IEndpointConventionBuilder => endpoint.RequireAuthorization(Of(new PermissionRequirement(permission)));
 
     /// <summary>Lets in people with a permission on all clusters.</summary>
-    public static TBuilder NeedsEverywhere<TBuilder>(this TBuilder endpoint, Powers permission)
+    public static TBuilder NeedsEverywhere<TBuilder>(this TBuilder endpoint, Permissions permission)
         where TBuilder : IEndpointConventionBuilder => endpoint.RequireAuthorization(Of(new PermissionRequirement(permission, true)));
 
     /// <summary>Says who may call an endpoint, from its metadata.</summary>

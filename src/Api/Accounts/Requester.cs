@@ -12,20 +12,20 @@ namespace NannyOrleans.Api.Accounts;
 /// <param name="Name">Its user name.</param>
 /// <param name="Rights">What was granted to the person, as far as the token shown reaches.</param>
 /// <param name="Needed">What the endpoint is for.</param>
-internal sealed record Requester(string Id, string Name, Rights Rights, Powers Needed)
+internal sealed record Requester(string Id, string Name, Rights Rights, Permissions Needed)
 {
     /// <summary>What is there for the person.</summary>
-    public Sight Sight => Rights.Sight;
+    public ClusterScope ClusterScope => Rights.ClusterScope;
 
     /// <summary>Where the person may do what the endpoint is for.</summary>
-    public Sight Reach => Rights.Allowed(Needed);
+    public ClusterScope Reach => Rights.Allowed(Needed);
 
     /// <summary>Takes who was let in by <see cref="PermissionHandler"/>.</summary>
     public static ValueTask<Requester> BindAsync(HttpContext http, ParameterInfo parameter) => ValueTask.FromResult(http.Features.Get<Requester>()
         ?? throw new InvalidOperationException($"{http.Request.Path} takes the {parameter.Name} and needs no permission."));
 
     /// <summary>Whether a schedule is there for the person.</summary>
-    public bool Sees(Schedule? schedule) => schedule is not null && Rights.OnAll(schedule.Clusters).HasFlag(Powers.View);
+    public bool Sees(Schedule? schedule) => schedule is not null && Rights.OnAll(schedule.Clusters).HasFlag(Permissions.View);
 
     /// <summary>The 403 that says what is missing on a cluster that the person may look at; null when nothing is.</summary>
     public ProblemHttpResult? Refused(ClusterId cluster) => Refused(cluster, Needed);
@@ -36,6 +36,6 @@ internal sealed record Requester(string Id, string Name, Rights Rights, Powers N
         : clusters.Select(Refused).FirstOrDefault(problem => problem is not null);
 
     /// <summary>As <see cref="Refused(ClusterId)"/>, for something of an endpoint that needs more than the rest of it.</summary>
-    public ProblemHttpResult? Refused(ClusterId cluster, Powers needed) =>
+    public ProblemHttpResult? Refused(ClusterId cluster, Permissions needed) =>
         Rights.On(cluster).HasFlag(needed) ? null : TypedResults.Problem(Problems.Forbidden(MissingRight.On(cluster, Rights, needed)));
 }

@@ -17,11 +17,11 @@ internal static class Resolving
     /// <param name="who">Who asks: what he does not see is not there; what he sees and may not touch is a 403.</param>
     public static async Task<(Target? Target, ProblemHttpResult? Problem)> Resolve(this IGrainFactory grains, string id, Requester who)
     {
-        var matching = await grains.Find(id, who.Sight);
+        var matching = await grains.Find(id, who.ClusterScope);
         return matching switch
         {
             [var one] => who.Refused(one.Cluster) is { } refused ? (null, refused) : (one, null),
-            [] when await grains.HasUnreadNode(who.Sight) => (null, TypedResults.Problem(Problems.Unread(id))),
+            [] when await grains.HasUnreadNode(who.ClusterScope) => (null, TypedResults.Problem(Problems.Unread(id))),
             [] => (null, TypedResults.Problem(Problems.NotFound("host or guest", id))),
             _ => (null, TypedResults.Problem(Problems.Ambiguous(id, matching))),
         };

@@ -27,13 +27,13 @@ internal static class TokenSetup
     public const string ApiScope = "api";
 
     /// <summary>Scopes of tokens that are good for a part of <see cref="ApiScope"/>.</summary>
-    public static readonly IReadOnlyDictionary<string, Powers> Scopes = new Dictionary<string, Powers>(StringComparer.Ordinal)
+    public static readonly IReadOnlyDictionary<string, Permissions> Scopes = new Dictionary<string, Permissions>(StringComparer.Ordinal)
     {
-        ["view"] = Powers.View,
-        ["operate"] = Powers.Operate,
-        ["approve"] = Powers.Approve,
-        ["administer"] = Powers.Administer,
-        ["force"] = Powers.Force,
+        ["view"] = Permissions.View,
+        ["operate"] = Permissions.Operate,
+        ["approve"] = Permissions.Approve,
+        ["administer"] = Permissions.Administer,
+        ["force"] = Permissions.Force,
     };
 
     /// <summary>Where a tool signs itself out (RFC 7009).</summary>

@@ -29,18 +29,18 @@ internal static class AdvisoryEndpoints
     public static void MapAdvisories(this IEndpointRouteBuilder routes)
     {
         var advisories = routes.MapGroup("/api/advisories").WithTags("Advisories");
-        advisories.MapGet("/", Get).Needs(Powers.View).WithName("GetAdvisories")
+        advisories.MapGet("/", Get).Needs(Permissions.View).WithName("GetAdvisories")
             .WithSummary("List the feeds of advisories, with the dates of their data and their problems.");
-        advisories.MapPut("/", Put).NeedsEverywhere(Powers.Administer).WithName("PutAdvisories")
+        advisories.MapPut("/", Put).NeedsEverywhere(Permissions.Administer).WithName("PutAdvisories")
             .WithSummary("Switch the daily download of advisories on or off.");
-        advisories.MapPost("/download", Download).NeedsEverywhere(Powers.Administer).WithName("DownloadAdvisories")
+        advisories.MapPost("/download", Download).NeedsEverywhere(Permissions.Administer).WithName("DownloadAdvisories")
             .WithSummary("Download the wanted feeds now. The answer comes at once, and the list of feeds shows the result.");
-        advisories.MapPost("/import", Import).NeedsEverywhere(Powers.Administer).WithName("ImportAdvisories")
+        advisories.MapPost("/import", Import).NeedsEverywhere(Permissions.Administer).WithName("ImportAdvisories")
             .Accepts<Stream>("application/octet-stream", "*/*").WithMetadata(new RequestSizeLimitAttribute(MostBodyBytes))
             .WithSummary("Import one file of advisories, which is the body. The answer comes when the file is read.");
-        advisories.MapDelete("/feeds/{name}", RemoveFeed).NeedsEverywhere(Powers.Administer).WithName("DeleteFeed")
+        advisories.MapDelete("/feeds/{name}", RemoveFeed).NeedsEverywhere(Permissions.Administer).WithName("DeleteFeed")
             .WithSummary("Remove one feed, with all its advisories.");
-        advisories.MapDelete("/feeds", RemoveFeeds).NeedsEverywhere(Powers.Administer).WithName("DeleteFeeds")
+        advisories.MapDelete("/feeds", RemoveFeeds).NeedsEverywhere(Permissions.Administer).WithName("DeleteFeeds")
             .WithSummary("Remove all feeds and switch downloads off. Machines are then not judged by advisories.");
     }
 

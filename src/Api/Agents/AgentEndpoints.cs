@@ -25,22 +25,22 @@ internal static class AgentEndpoints
     public static void MapAgents(this IEndpointRouteBuilder routes)
     {
         var agents = routes.MapGroup("/api/agents").WithTags("Agents");
-        agents.MapGet("/", List).Needs(Powers.View).WithName("ListAgents")
+        agents.MapGet("/", List).Needs(Permissions.View).WithName("ListAgents")
             .WithSummary("List hosts, guests and machines: all, or those that a filter selects, or a page of them. The total is in X-Total-Count.")
             .Produces<IEnumerable<AgentRow>>().ProducesValidationProblem();
-        agents.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetAgent")
+        agents.MapGet("/{id}", Get).Needs(Permissions.View).WithName("GetAgent")
             .WithSummary("Get one host, guest or machine, by its id or any short form of it.")
             .Produces<AgentRow>().ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
-        agents.MapPatch("/{id}", Patch).Needs(Powers.Operate).WithName("PatchAgent").WithMetadata(new AuditAction("annotate")) // nothing is patched
+        agents.MapPatch("/{id}", Patch).Needs(Permissions.Operate).WithName("PatchAgent").WithMetadata(new AuditAction("annotate")) // nothing is patched
             .WithSummary(
                 "Set what can't be discovered: platform_family, tags, notes, the agent inside a VM (vm_agent), whether a VM may be updated "
                 + "through its QEMU guest agent (agentless_vm), paid_support_until, and whether a container made from an image is updated "
                 + "(update_image). Also set its update_policy. Null removes a value.")
             .Produces<AgentRow>().ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
-        agents.MapPost("/{id}/revoke", Revoke).Needs(Powers.Administer).WithName("RevokeAgent")
+        agents.MapPost("/{id}/revoke", Revoke).Needs(Permissions.Administer).WithName("RevokeAgent")
             .WithSummary("Revoke a host's agent: disconnects it, invalidates its token, and ends its tasks as interrupted. To return, the host must be registered and approved again.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
-        agents.MapPost("/{id}/discover", Discover).Needs(Powers.Operate).WithName("DiscoverAgent")
+        agents.MapPost("/{id}/discover", Discover).Needs(Permissions.Operate).WithName("DiscoverAgent")
             .WithSummary("Discover a host's guests now, or read one guest's system again.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
     }
@@ -59,7 +59,7 @@ internal static class AgentEndpoints
             return Problems.Invalid(errors);
         }
 
-        var page = await grains.List(wanted, who.Sight);
+        var page = await grains.List(wanted, who.ClusterScope);
         http.Response.Headers["X-Total-Count"] = page.Total.ToString(CultureInfo.InvariantCulture);
         if (query.LinkFor(http.Request, page.Total) is { } link)
         {
@@ -67,7 +67,7 @@ internal static class AgentEndpoints
         }
 
         // As objects: each row is written with the fields of its own kind.
-        var rows = await grains.AddScheduledWork([.. page.Rows.Skip(query.Skip)], who.Sight, clock.GetUtcNow());
+        var rows = await grains.AddScheduledWork([.. page.Rows.Skip(query.Skip)], who.ClusterScope, clock.GetUtcNow());
         return TypedResults.Ok<IEnumerable<object>>(query.Columns is { } columns ? rows.Select(columns.Of) : rows.ToArray<object>());
     }
 
@@ -84,7 +84,7 @@ internal static class AgentEndpoints
             return problem!;
         }
 
-        return TypedResults.Ok<object>((await grains.AddScheduledWork([AgentRow.Of(target)!], who.Sight, clock.GetUtcNow()))[0]);
+        return TypedResults.Ok<object>((await grains.AddScheduledWork([AgentRow.Of(target)!], who.ClusterScope, clock.GetUtcNow()))[0]);
     }
 
     /// <param name="id">Its id, or any short form that means one thing alone.</param>
@@ -109,7 +109,7 @@ internal static class AgentEndpoints
 
         // What runs inside a VM, and through what, is more than patching what is there. Paid support makes a machine compliant.
         var isForAdministrators = change is not { Agent: null, AgentlessVm: null, PaidSupportUntil: null } || agent is not null;
-        if (isForAdministrators && who.Refused(target.Cluster, Powers.Administer) is { } refused)
+        if (isForAdministrators && who.Refused(target.Cluster, Permissions.Administer) is { } refused)
         {
             return refused;
         }
@@ -117,7 +117,7 @@ internal static class AgentEndpoints
         if (agent is not null)
         {
             // Among machines alone: a VM and the host inside it mostly have one name.
-            var machines = (await grains.Find(agent, who.Sight)).Where(found => found.Machine?.Node.Agent is not null).ToArray();
+            var machines = (await grains.Find(agent, who.ClusterScope)).Where(found => found.Machine?.Node.Agent is not null).ToArray();
             if (machines is not [{ Machine.Node.Agent: { } inside }])
             {
                 return Problems.Invalid(new Dictionary<string, string[]>

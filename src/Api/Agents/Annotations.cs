@@ -26,7 +26,7 @@ internal static class Annotations
 
         // A VM and the agent inside it are one machine, so either page must be able to lift the policy again.
         var other = await grains.Inside(target);
-        if (target.Machine?.Vm is { } vm && await grains.Find(vm.Guest, Sight.All) is [var around])
+        if (target.Machine?.Vm is { } vm && await grains.Find(vm.Guest, ClusterScope.All) is [var around])
         {
             other = around;
         }

@@ -16,12 +16,12 @@ internal static class AlertEndpoints
     public static void MapAlerts(this IEndpointRouteBuilder routes)
     {
         var alerts = routes.MapGroup("/api/alerts").WithTags("Alerts");
-        alerts.MapGet("/", List).Needs(Powers.View).WithName("ListAlerts")
+        alerts.MapGet("/", List).Needs(Permissions.View).WithName("ListAlerts")
             .WithSummary("List open alerts, the worst first, or ended ones, 100 a page. The total is in X-Total-Count.");
-        alerts.MapGet("/search", Search).Needs(Powers.View).WithName("GetAlertSearch")
+        alerts.MapGet("/search", Search).Needs(Permissions.View).WithName("GetAlertSearch")
             .WithSummary(
                 "Get the result of the last search for alerts. If it had a problem, or none has succeeded, the list may be incomplete.");
-        alerts.MapPost("/{id}/seen", See).Needs(Powers.Operate).WithName("SeeAlert")
+        alerts.MapPost("/{id}/seen", See).Needs(Permissions.Operate).WithName("SeeAlert")
             .WithSummary("Mark an alert as seen, so that others know who takes care of it.");
         alerts.MapAlertSettings();
     }
@@ -51,7 +51,7 @@ internal static class AlertEndpoints
             "ended" => false,
             _ => true,
         };
-        var query = new AlertQuery(who.Sight.Ids(), (number - 1) * take, take) { IsOpen = isOpen };
+        var query = new AlertQuery(who.ClusterScope.Ids(), (number - 1) * take, take) { IsOpen = isOpen };
         var found = await grains.GetGrain<IAlertsGrain>(0).List(query);
         http.Response.Headers["X-Total-Count"] = found.Total.ToString(CultureInfo.InvariantCulture);
         return TypedResults.Ok(found.Items);
@@ -69,7 +69,7 @@ internal static class AlertEndpoints
             return TypedResults.Problem(Problems.NotFound("alert", id));
         }
 
-        var found = await alerts.List(new(who.Sight.Ids(), 0, 1) { Id = id });
+        var found = await alerts.List(new(who.ClusterScope.Ids(), 0, 1) { Id = id });
         if (found.Items is not [var alert])
         {
             return TypedResults.Problem(Problems.NotFound("alert", id));

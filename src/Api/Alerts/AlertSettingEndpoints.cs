@@ -29,18 +29,18 @@ internal static class AlertSettingEndpoints
 
     public static void MapAlertSettings(this IEndpointRouteBuilder alerts)
     {
-        alerts.MapGet("/mutes", Mutes).NeedsEverywhere(Powers.View).WithName("ListMutes")
+        alerts.MapGet("/mutes", Mutes).NeedsEverywhere(Permissions.View).WithName("ListMutes")
             .WithSummary("List the active mutes.");
-        alerts.MapPut("/mutes/{name}", PutMute).NeedsEverywhere(Powers.Operate).WithName("PutMute")
+        alerts.MapPut("/mutes/{name}", PutMute).NeedsEverywhere(Permissions.Operate).WithName("PutMute")
             .Accepts<Mute>("application/json", "*/*") // generated clients know the request by this name
             .WithSummary("Mute alerts until a date, with a reason. They are listed, but not sent.");
-        alerts.MapDelete("/mutes/{name}", DeleteMute).NeedsEverywhere(Powers.Operate).WithName("DeleteMute")
+        alerts.MapDelete("/mutes/{name}", DeleteMute).NeedsEverywhere(Permissions.Operate).WithName("DeleteMute")
             .WithSummary("End a mute before its last day.");
-        alerts.MapGet("/limits", Limits).Needs(Powers.View).WithName("ListLimits")
+        alerts.MapGet("/limits", Limits).Needs(Permissions.View).WithName("ListLimits")
             .WithSummary("List the limits of alerts and the days allowed for updates, for all and for groups.");
-        alerts.MapPut("/limits/{scope}", PutLimits).NeedsEverywhere(Powers.Operate).WithName("PutLimits")
+        alerts.MapPut("/limits/{scope}", PutLimits).NeedsEverywhere(Permissions.Operate).WithName("PutLimits")
             .WithSummary("Set the limits for all, or for a group.");
-        alerts.MapDelete("/limits/{scope}", DeleteLimits).NeedsEverywhere(Powers.Operate).WithName("DeleteLimits")
+        alerts.MapDelete("/limits/{scope}", DeleteLimits).NeedsEverywhere(Permissions.Operate).WithName("DeleteLimits")
             .WithSummary("Remove a scope's limits, so that it inherits the default ones.");
     }
 
@@ -53,7 +53,7 @@ internal static class AlertSettingEndpoints
             return TypedResults.Ok(Array.Empty<MuteView>());
         }
 
-        var clusters = await grains.ReadClusters(Sight.All);
+        var clusters = await grains.ReadClusters(ClusterScope.All);
         var names = clusters.ToDictionary(cluster => cluster.Id.Value, cluster => cluster.Name);
         IReadOnlyList<Alert> open = [];
         if (holding.Any(mute => mute.Value.Key is not null))
@@ -152,7 +152,7 @@ internal static class AlertSettingEndpoints
         errors.ReadName(null, name);
         errors.Check("kinds", kinds.All(AlertKind.All.ContainsKey), $"Each must be one of {string.Join(", ", AlertKind.All.Keys)}.");
         var knownGroups = errors.ReadKnown("groups", selector.Groups, group => groups.Find(group) is not null);
-        var clusters = await errors.ReadClusters(selector.Clusters, null, Sight.All, grains);
+        var clusters = await errors.ReadClusters(selector.Clusters, null, ClusterScope.All, grains);
         if (kinds.Length > 0 && kinds.All(AlertSelector.IsAboutServer) && (knownGroups.Length > 0 || clusters.Length > 0))
         {
             errors["kinds"] = ["These alerts are about the server and have no cluster or group, so none would be selected."];

@@ -9,7 +9,7 @@ namespace NannyOrleans.Api.Attention;
 internal static class AttentionEndpoints
 {
     public static void MapAttention(this IEndpointRouteBuilder routes) =>
-        routes.MapGet("/api/attention", Get).WithTags("Alerts").Needs(Powers.View).WithName("GetAttention")
+        routes.MapGet("/api/attention", Get).WithTags("Alerts").Needs(Permissions.View).WithName("GetAttention")
             .WithSummary("List what needs attention, the worst first: open alerts, failures, approvals and new hosts.");
 
     internal static async Task<Ok<AttentionView>> Get(

@@ -83,14 +83,14 @@ internal sealed partial class AttentionReader(
     private async Task ReadAlerts()
     {
         search = await grains.GetGrain<IWatchGrain>(0).Status();
-        var page = await grains.GetGrain<IAlertsGrain>(0).List(new(who.Sight.Ids(), 0, MostAlerts) { IsOpen = true });
+        var page = await grains.GetGrain<IAlertsGrain>(0).List(new(who.ClusterScope.Ids(), 0, MostAlerts) { IsOpen = true });
         facts = facts with { Alerts = page.Items };
         openAlerts = page.Total;
     }
 
     private async Task ReadClusters()
     {
-        var all = await grains.ReadClusters(who.Sight);
+        var all = await grains.ReadClusters(who.ClusterScope);
         var worst = all.OrderByDescending(cluster => cluster.Urgency).Take(MostClusters).Select(cluster => cluster.Id);
         facts = facts with
         {
@@ -102,7 +102,7 @@ internal sealed partial class AttentionReader(
     private async Task ReadCampaigns()
     {
         var open = await grains.GetGrain<Grains.Campaigns.ICampaignsGrain>(0)
-            .Select(new(0, MostCampaigns) { Ended = false, Clusters = who.Sight.Clusters?.ToArray() });
+            .Select(new(0, MostCampaigns) { Ended = false, Clusters = who.ClusterScope.Clusters?.ToArray() });
         facts = facts with
         {
             Campaigns = [.. open.Campaigns.Select(found => CampaignView.Of(found.Cluster, found.Campaign))],
@@ -116,8 +116,8 @@ internal sealed partial class AttentionReader(
         var runs = new List<(string Schedule, RunSummary Run)>();
         foreach (var schedule in book.Schedules.Where(schedule => schedule.ApprovalLead is not null || schedule.Campaign is not null))
         {
-            var sight = Previews.SeesWhole(who.Rights, schedule) ? Sight.All : who.Sight;
-            runs.AddRange((await grains.SeenRuns(schedule, sight, count: 1)).Select(run => (schedule.Name, run)));
+            var clusterScope = Previews.SeesWhole(who.Rights, schedule) ? ClusterScope.All : who.ClusterScope;
+            runs.AddRange((await grains.SeenRuns(schedule, clusterScope, count: 1)).Select(run => (schedule.Name, run)));
         }
 
         // Finding the visible schedules can mean reading the whole fleet, so it is done only when one would be shown.
@@ -154,7 +154,7 @@ internal sealed partial class AttentionReader(
     {
         var waiting = await ListMachines("verdict=='needs-work'||verdict=='urgent'", MostPending);
         var unknown = await ListMachines(ScheduleOutlook.UncheckedFilter, 0);
-        var outlook = await grains.ReadOutlook(waiting.Rows, who.Sight, facts.Now);
+        var outlook = await grains.ReadOutlook(waiting.Rows, who.ClusterScope, facts.Now);
         var scheduled = new Dictionary<string, ScheduledWork>();
         foreach (var row in waiting.Rows.Where(row => row.Facets!.Verdict is FacetState.NeedsWork))
         {
@@ -168,12 +168,13 @@ internal sealed partial class AttentionReader(
         pending = new(scheduled, unscheduled, unknown.Total, waiting.Total > MostPending);
     }
 
-    private Task<AgentPage> ListMachines(string filter, int most) => grains.List(new(filter, "name", most, Deleted: false), who.Sight);
+    private Task<AgentPage> ListMachines(string filter, int most) =>
+        grains.List(new(filter, "name", most, Deleted: false), who.ClusterScope);
 
     private async Task ReadRollbacks()
     {
         var since = facts.Now.AddDays(-1);
-        var query = new OperationQuery(OperationKind.Rollback, 0, MostRollbacks) { Clusters = who.Sight.Ids(), Since = since };
+        var query = new OperationQuery(OperationKind.Rollback, 0, MostRollbacks) { Clusters = who.ClusterScope.Ids(), Since = since };
         facts = facts with { Rollbacks = (await grains.GetGrain<IOperationsGrain>(0).List(query)).Operations };
     }
 
@@ -181,20 +182,20 @@ internal sealed partial class AttentionReader(
     {
         if (facts.Alerts.Any(alert => JobCode.IsUndone(alert.Code)))
         {
-            var visible = (await grains.Holds().All()).Where(hold => who.Sight.Sees(hold.Target.Cluster));
-            facts = facts with { Holds = [.. visible.Select(hold => ExceptionView.Of(hold, name: null, facts.Now))] };
+            var visible = (await grains.Holds().All()).Where(hold => who.ClusterScope.Sees(hold.Target.Cluster));
+            facts = facts with { Holds = [.. visible.Select(hold => HoldView.Of(hold, name: null, facts.Now))] };
         }
     }
 
     private async Task ReadNewHosts()
     {
-        if (!who.Rights.Anywhere.HasFlag(Powers.Administer))
+        if (!who.Rights.Anywhere.HasFlag(Permissions.Administer))
         {
             return;
         }
 
-        var waiting = who.Rights.Everywhere.HasFlag(Powers.Administer) ? (await Registrations.List(accounts, clock)).Value! : [];
-        var successions = (await LeavingEndpoints.Suggest(who with { Needed = Powers.Administer }, grains)).Value!;
+        var waiting = who.Rights.Everywhere.HasFlag(Permissions.Administer) ? (await Registrations.List(accounts, clock)).Value! : [];
+        var successions = (await LeavingEndpoints.Suggest(who with { Needed = Permissions.Administer }, grains)).Value!;
         newHosts.AddRange(NewHostNeeds.Of([.. waiting], [.. successions]));
     }
 

@@ -9,7 +9,7 @@ internal static class CampaignWaits
     /// <summary>How a host stands that is kept emptied for a person.</summary>
     public static string Headline(HeldHost held) => held.State switch
     {
-        HeldHost.DoNotRestart => $"Do not reboot {held.Node} now",
+        HeldHost.DoNotReboot => $"Do not reboot {held.Node} now",
         HeldHost.GoingOn => $"Checking {held.Node} after your work",
         HeldHost.Ending => $"The end waits for {held.Node}",
         _ => $"{held.Node} waits for you",

@@ -87,7 +87,7 @@ internal static class FailureNeeds
             && !JobCode.IsUnhealthy(failure.Code)
             && failure.Code is not JobCode.NoProtection;
         var powers = Targets.ClusterOf(machine.Id) is { } cluster ? rights.On(cluster) : rights.Anywhere;
-        if (!mayHelp || !powers.HasFlag(Powers.Operate))
+        if (!mayHelp || !powers.HasFlag(Permissions.Operate))
         {
             return row;
         }

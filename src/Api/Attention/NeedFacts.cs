@@ -46,7 +46,7 @@ internal sealed record NeedFacts
     public IReadOnlyList<AgentRow> Machines { get; init; } = [];
 
     /// <summary>The holds, read only if an update was rolled back; null when they are not known.</summary>
-    public IReadOnlyList<ExceptionView>? Holds { get; init; }
+    public IReadOnlyList<HoldView>? Holds { get; init; }
 
     /// <summary>What the person who looks may do.</summary>
     public Rights Rights { get; init; } = Rights.None;

@@ -18,11 +18,11 @@ internal static class BatchEndpoints
     public static void MapBatches(this IEndpointRouteBuilder routes)
     {
         var batches = routes.MapGroup(Path).WithTags("Patches");
-        batches.MapGet("/planned", Planned).Needs(Powers.View).WithName("ListPlannedBatches")
+        batches.MapGet("/planned", Planned).Needs(Permissions.View).WithName("ListPlannedBatches")
             .WithSummary("List batches that wait for their start_at, the next one first.");
-        batches.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetBatch")
+        batches.MapGet("/{id}", Get).Needs(Permissions.View).WithName("GetBatch")
             .WithSummary("Get a batch: how many machines have each status, and each machine with its task or the reason why it has none.");
-        batches.MapPost("/{id}/cancel", Cancel).Needs(Powers.Operate).WithName("CancelBatch")
+        batches.MapPost("/{id}/cancel", Cancel).Needs(Permissions.Operate).WithName("CancelBatch")
             .WithSummary("Cancel a batch. Tasks that have not started are not run.");
     }
 
@@ -30,7 +30,7 @@ internal static class BatchEndpoints
     {
         var unfinished = await grains.GetGrain<IUnfinishedBatchesGrain>(0).All();
         var planned = await Task.WhenAll(unfinished.Select(id => grains.GetGrain<IBatchGrain>(id.Value).Planned()));
-        var seen = planned.OfType<PlannedBatch>().Where(one => one.Clusters.All(who.Sight.Sees));
+        var seen = planned.OfType<PlannedBatch>().Where(one => one.Clusters.All(who.ClusterScope.Sees));
         return TypedResults.Ok<IEnumerable<PlannedBatch>>(seen.OrderBy(one => one.StartAt));
     }
 
@@ -89,7 +89,7 @@ internal static class BatchEndpoints
     private static async Task<(BatchProgress? Progress, ProblemHttpResult? Problem)> Find(string id, Requester who, IGrainFactory grains)
     {
         if (!JobId.TryParse(id, null, out var batch) || await grains.GetGrain<IBatchGrain>(batch.Value).Get() is not { } progress
-            || progress.Batch.Targets.Any(target => target.Cluster is { } cluster && !who.Sight.Sees(cluster)))
+            || progress.Batch.Targets.Any(target => target.Cluster is { } cluster && !who.ClusterScope.Sees(cluster)))
         {
             return (null, TypedResults.Problem(Problems.NotFound("batch", id)));
         }

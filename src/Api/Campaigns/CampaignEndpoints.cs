@@ -26,38 +26,38 @@ internal static class CampaignEndpoints
     {
         var campaigns = routes.MapGroup("/api/clusters/{cluster}/campaigns").WithTags("Campaigns");
         routes.MapPlannedCampaigns();
-        routes.MapGet("/api/campaigns", ListAll).WithTags("Campaigns").Needs(Powers.View).WithName("ListAllCampaigns")
+        routes.MapGet("/api/campaigns", ListAll).WithTags("Campaigns").Needs(Permissions.View).WithName("ListAllCampaigns")
             .WithSummary("List rolling updates of all clusters, newest first, 100 a page. The total is in X-Total-Count.")
             .Produces<IEnumerable<CampaignView>>().ProducesValidationProblem().ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
-        routes.MapPost("/api/campaigns", StartMany).WithTags("Campaigns").Needs(Powers.Operate).WithName("StartCampaigns")
+        routes.MapPost("/api/campaigns", StartMany).WithTags("Campaigns").Needs(Permissions.Operate).WithName("StartCampaigns")
             .WithSummary("Start rolling updates of several clusters at once. The answer says of each cluster what became of it.");
-        campaigns.MapPost("/", Start).Needs(Powers.Operate).WithName("StartCampaign")
+        campaigns.MapPost("/", Start).Needs(Permissions.Operate).WithName("StartCampaign")
             .WithSummary("Start a rolling update: update a cluster node by node, with reboots where needed. It keeps quorum.");
-        campaigns.MapPost("/plan", Plan).Needs(Powers.View).WithName("PlanCampaign")
+        campaigns.MapPost("/plan", Plan).Needs(Permissions.View).WithName("PlanCampaign")
             .WithSummary("Plan a rolling update: its reboots, downtimes and obstacles, node by node. Changes nothing.")
             .ThatChangesNothing();
-        campaigns.MapGet("/", List).Needs(Powers.View).WithName("ListCampaigns")
+        campaigns.MapGet("/", List).Needs(Permissions.View).WithName("ListCampaigns")
             .WithSummary("List a cluster's rolling updates, newest first, 100 a page.");
-        campaigns.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetCampaign")
+        campaigns.MapGet("/{id}", Get).Needs(Permissions.View).WithName("GetCampaign")
             .WithSummary("Get one rolling update, with the step of each node.");
-        campaigns.MapGet("/{id}/plan", GetPlan).Needs(Powers.View).WithName("GetCampaignPlan")
+        campaigns.MapGet("/{id}/plan", GetPlan).Needs(Permissions.View).WithName("GetCampaignPlan")
             .WithSummary("Get the plan with which a rolling update was started.");
-        campaigns.MapGet("/{id}/timeline", Timeline).Needs(Powers.View).WithName("GetCampaignTimeline")
+        campaigns.MapGet("/{id}/timeline", Timeline).Needs(Permissions.View).WithName("GetCampaignTimeline")
             .WithSummary("List a rolling update's events, oldest first, with the conditions that were checked; "
                 + "1,000 at most, continue with after. follow=true streams them as server-sent events until the rolling update ends.")
             .Produces<IEnumerable<CampaignEvent>>().ProducesValidationProblem().ProducesProblem(StatusCodes.Status404NotFound);
-        campaigns.MapPost("/{id}/pause", Pause).Needs(Powers.Operate).WithName("PauseCampaign")
+        campaigns.MapPost("/{id}/pause", Pause).Needs(Permissions.Operate).WithName("PauseCampaign")
             .WithSummary("Pause a rolling update at its next check. "
                 + "A node that is being drained stays in maintenance mode until it is resumed or ended.");
-        campaigns.MapPost("/{id}/resume", Resume).Needs(Powers.Operate).Accepts<ResumeRequest>(isOptional: true, "application/json", "*/*").WithName("ResumeCampaign")
+        campaigns.MapPost("/{id}/resume", Resume).Needs(Permissions.Operate).Accepts<ResumeRequest>(isOptional: true, "application/json", "*/*").WithName("ResumeCampaign")
             .WithSummary("Resume a rolling update after a pause or halt, retrying what failed.");
-        campaigns.MapPost("/{id}/abort", Abort).Needs(Powers.Operate).WithName("AbortCampaign")
+        campaigns.MapPost("/{id}/abort", Abort).Needs(Permissions.Operate).WithName("AbortCampaign")
             .WithSummary("End a rolling update: nothing new begins, maintenance mode and Ceph's flags are removed.");
-        campaigns.MapPost("/{id}/skip", SkipEndpoint.Skip).Needs(Powers.Operate).WithName("SkipGuest")
+        campaigns.MapPost("/{id}/skip", SkipEndpoint.Skip).Needs(Permissions.Operate).WithName("SkipGuest")
             .WithSummary("Skip a guest at which a rolling update has halted. It goes on when no other guest has halted it.");
-        campaigns.MapPost("/{id}/skip-host", SkipEndpoint.SkipHost).Needs(Powers.Operate).WithName("SkipHost")
+        campaigns.MapPost("/{id}/skip-host", SkipEndpoint.SkipHost).Needs(Permissions.Operate).WithName("SkipHost")
             .WithSummary("Skip the node at which a rolling update has halted, and go on with the next. Refused where that is not safe.");
-        campaigns.MapPost("/{id}/approve", Approve).Needs(Powers.Approve).WithName("ApproveReboot")
+        campaigns.MapPost("/{id}/approve", Approve).Needs(Permissions.Approve).WithName("ApproveReboot")
             .WithSummary("Approve the reboot of a node that waits for it. With by_hand: say that your work on the node is done.");
     }
 
@@ -115,7 +115,7 @@ internal static class CampaignEndpoints
             return Problems.Invalid(errors);
         }
 
-        var known = await grains.ReadClusters(who.Sight);
+        var known = await grains.ReadClusters(who.ClusterScope);
         var started = new List<StartedCampaign>();
         foreach (var some in clusters.Chunk(AtOnce))
         {

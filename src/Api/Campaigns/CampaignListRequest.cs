@@ -53,7 +53,7 @@ internal sealed record CampaignListRequest
             if (!ClusterId.TryParse(called, null, out var id))
             {
                 // A name that means nothing, or several things: an empty list would say that there is no campaign.
-                var named = (await grains.ReadClusters(who.Sight)).Where(one => one.Name == called).ToArray();
+                var named = (await grains.ReadClusters(who.ClusterScope)).Where(one => one.Name == called).ToArray();
                 if (named is not [var only])
                 {
                     return (null, TypedResults.Problem(named is [] ? Problems.NotFound("cluster", called) : Problems.Ambiguous(called, named)));
@@ -65,7 +65,7 @@ internal sealed record CampaignListRequest
             query = query with { Cluster = id };
         }
 
-        var selected = await grains.GetGrain<ICampaignsGrain>(0).Select(query with { Clusters = who.Sight.Clusters is { } seen ? [.. seen] : null });
+        var selected = await grains.GetGrain<ICampaignsGrain>(0).Select(query with { Clusters = who.ClusterScope.Clusters is { } seen ? [.. seen] : null });
         http.Response.Headers["X-Total-Count"] = selected.Total.ToString(CultureInfo.InvariantCulture);
         return (selected, null);
     }

@@ -24,12 +24,12 @@ internal static class PlannedCampaigns
 
     public static void MapPlannedCampaigns(this IEndpointRouteBuilder routes)
     {
-        routes.MapPost("/api/clusters/{cluster}/campaigns/planned", Add).WithTags("Campaigns").Needs(Powers.Operate)
+        routes.MapPost("/api/clusters/{cluster}/campaigns/planned", Add).WithTags("Campaigns").Needs(Permissions.Operate)
             .WithName("StartCampaignLater")
             .WithSummary("Start a rolling update later, at start_at. Freezes, the caller's rights and all conditions are checked then.");
-        routes.MapGet(Path, List).WithTags("Campaigns").Needs(Powers.View).WithName("ListPlannedCampaigns")
+        routes.MapGet(Path, List).WithTags("Campaigns").Needs(Permissions.View).WithName("ListPlannedCampaigns")
             .WithSummary("List rolling updates that wait for their start, and for a week those that did not start. The earliest first.");
-        routes.MapPost($"{Path}/{{id}}/cancel", Cancel).WithTags("Campaigns").Needs(Powers.Operate).WithName("CancelPlannedCampaign")
+        routes.MapPost($"{Path}/{{id}}/cancel", Cancel).WithTags("Campaigns").Needs(Permissions.Operate).WithName("CancelPlannedCampaign")
             .WithSummary("Cancel a rolling update that has not started.");
     }
 
@@ -199,7 +199,7 @@ internal static class PlannedCampaigns
     }
 
     private static bool IsSeen(Schedule schedule, Requester who) =>
-        OneTime.IsRollingUpdate(schedule) && who.Sight.Sees(schedule.Clusters[0]);
+        OneTime.IsRollingUpdate(schedule) && who.ClusterScope.Sees(schedule.Clusters[0]);
 
     // Not a run that a person has started by hand, and not one for a time that was changed since.
     private static async Task<ScheduleRun?> RunOf(Schedule schedule, IGrainFactory grains)

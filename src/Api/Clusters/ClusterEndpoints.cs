@@ -20,13 +20,13 @@ internal static class ClusterEndpoints
 
     public static void MapClusters(this IEndpointRouteBuilder routes)
     {
-        var clusters = routes.MapGroup("/api/clusters").Needs(Powers.View).WithTags("Clusters");
+        var clusters = routes.MapGroup("/api/clusters").Needs(Permissions.View).WithTags("Clusters");
         clusters.MapGet("/", List).WithName("ListClusters")
             .WithSummary("List clusters: quorum, votes, HA, Ceph, storages, and what nodes and guests have and use. All of them, or a page; the total is in X-Total-Count.")
             .Produces<IEnumerable<ClusterOverview>>().ProducesValidationProblem();
-        routes.MapGet("/api/summary", Summary).Needs(Powers.View).WithTags("Clusters").WithName("GetSummary")
+        routes.MapGet("/api/summary", Summary).Needs(Permissions.View).WithTags("Clusters").WithName("GetSummary")
             .WithSummary("Get all clusters and machines in a few numbers: quorum, pending updates, restarts needed.");
-        routes.MapGet("/api/summary/history", History).Needs(Powers.View).WithTags("Clusters").WithName("GetSummaryHistory")
+        routes.MapGet("/api/summary/history", History).Needs(Permissions.View).WithTags("Clusters").WithName("GetSummaryHistory")
             .WithSummary("Get the machines by status on each of the 29 days before today. A day that was not recorded is missing.");
         clusters.MapGet("/{id}", Get).WithName("GetCluster").WithSummary("Get one cluster, by its id or name.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
@@ -49,7 +49,7 @@ internal static class ClusterEndpoints
             return Problems.Invalid(errors);
         }
 
-        var (total, page) = request.Of(await grains.ReadClusters(who.Sight));
+        var (total, page) = request.Of(await grains.ReadClusters(who.ClusterScope));
         http.Response.Headers["X-Total-Count"] = total.ToString(CultureInfo.InvariantCulture);
         return TypedResults.Ok(await grains.ReadOverviews(page.Select(cluster => cluster.Id)));
     }
@@ -57,7 +57,7 @@ internal static class ClusterEndpoints
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
     internal static async Task<Ok<FleetSummary>> Summary(Requester who, IGrainFactory grains) =>
-        TypedResults.Ok(await grains.ReadSummary(who.Sight));
+        TypedResults.Ok(await grains.ReadSummary(who.ClusterScope));
 
     /// <param name="who">Who asks.</param>
     /// <param name="grains">The control plane.</param>
@@ -65,7 +65,7 @@ internal static class ClusterEndpoints
     internal static async Task<Ok<IReadOnlyList<VerdictDay>>> History(Requester who, IGrainFactory grains, TimeProvider clock)
     {
         var today = DateOnly.FromDateTime(clock.GetUtcNow().UtcDateTime);
-        var days = await grains.GetGrain<IComplianceGrain>(0).Verdicts(today.AddDays(1 - HistoryDays), today, who.Sight.Ids());
+        var days = await grains.GetGrain<IComplianceGrain>(0).Verdicts(today.AddDays(1 - HistoryDays), today, who.ClusterScope.Ids());
         return TypedResults.Ok(days);
     }
 
@@ -101,7 +101,7 @@ internal static class ClusterEndpoints
     {
         if (!ClusterId.TryParse(id, null, out var cluster))
         {
-            var named = (await grains.ReadClusters(who.Sight)).Where(one => one.Name == id).ToArray();
+            var named = (await grains.ReadClusters(who.ClusterScope)).Where(one => one.Name == id).ToArray();
             if (named.Length > 1)
             {
                 return (null, TypedResults.Problem(Problems.Ambiguous(id, named)));
@@ -115,7 +115,7 @@ internal static class ClusterEndpoints
             cluster = only.Id;
         }
 
-        return cluster.IsMachine || await grains.ReadCluster(cluster, who.Sight) is not { } view ? (null, TypedResults.Problem(Problems.NotFound("cluster", id)))
+        return cluster.IsMachine || await grains.ReadCluster(cluster, who.ClusterScope) is not { } view ? (null, TypedResults.Problem(Problems.NotFound("cluster", id)))
             : who.Refused(cluster) is { } refused ? (null, refused)
             : (view, null);
     }

@@ -15,9 +15,9 @@ internal static class DependencyEndpoints
 {
     public static void MapDependencies(this IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/clusters/{id}/dependencies", ListOfCluster).Needs(Powers.View).WithTags("Clusters")
+        routes.MapGet("/api/clusters/{id}/dependencies", ListOfCluster).Needs(Permissions.View).WithTags("Clusters")
             .WithName("ListDependencies").WithSummary("List which guests of a cluster use each other, and for what.");
-        routes.MapGet("/api/agents/{id}/dependencies", GetOfGuest).Needs(Powers.View).WithTags("Protection")
+        routes.MapGet("/api/agents/{id}/dependencies", GetOfGuest).Needs(Permissions.View).WithTags("Protection")
             .WithName("GetDependencies").WithSummary("Get the guests that a guest uses, and those that use it.");
     }
 

@@ -25,8 +25,8 @@ internal sealed class AcceptedRiskSection(Draft draft) : Section(draft)
 
     private DateTimeOffset Now => Draft.Clock.GetUtcNow();
 
-    private Dictionary<string, AcceptedRisk> Risks => field ??= AcceptedRisks.Shown(Draft.Stored.Advisories.Accepted, Who.Sight, Now)
-        .Where(risk => risk.Until > Now && (risk.AgentId is not null || Who.Rights.Everywhere.HasFlag(Powers.View)))
+    private Dictionary<string, AcceptedRisk> Risks => field ??= AcceptedRisks.Shown(Draft.Stored.Advisories.Accepted, Who.ClusterScope, Now)
+        .Where(risk => risk.Until > Now && (risk.AgentId is not null || Who.Rights.Everywhere.HasFlag(Permissions.View)))
         .ToDictionary(risk => KeyOf(risk.Cve, risk.AgentId));
 
     public override Task<List<Thing>> Stored() => Task.FromResult(Risks.Values.Select(ThingOf).ToList());

@@ -15,7 +15,7 @@ internal sealed class AdvisorySection(Draft draft) : Section(draft)
 
     public override string Kind => "setting";
 
-    public override Powers ReadWith => Powers.Administer;
+    public override Permissions ReadWith => Permissions.Administer;
 
     protected override Dictionary<string, Type> Shape { get; } = new() { ["download"] = typeof(bool) };
 

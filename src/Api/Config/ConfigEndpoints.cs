@@ -24,11 +24,11 @@ internal static class ConfigEndpoints
     public static void MapConfig(this IEndpointRouteBuilder routes)
     {
         var config = routes.MapGroup("/api/config").WithTags("Configuration").WithMetadata(new RequestSizeLimitAttribute(MostBytes));
-        config.MapGet("/", Export).Needs(Powers.View).WithName("ExportConfig")
+        config.MapGet("/", Export).Needs(Permissions.View).WithName("ExportConfig")
             .WithSummary("Get schedules, groups, protections and the other settings as one document, without the secrets of targets.");
-        config.MapPost("/plan", Plan).Needs(Powers.Operate).ThatChangesNothing().WithName("PlanConfig")
+        config.MapPost("/plan", Plan).Needs(Permissions.Operate).ThatChangesNothing().WithName("PlanConfig")
             .WithSummary("List what is wrong with a document, and what applying it would change. Changes nothing.");
-        config.MapPost("/apply", Apply).Needs(Powers.Operate).WithName("ApplyConfig")
+        config.MapPost("/apply", Apply).Needs(Permissions.Operate).WithName("ApplyConfig")
             .WithSummary(
                 "Apply a document, unless anything in it is wrong. Call again while done is less than the number of changes. A call "
                 + "writes for 15 seconds at most.");

@@ -64,6 +64,6 @@ internal sealed class Draft(Requester who, HttpContext http, Stores stored, Flee
 
         // The previews are shared by all callers, so they get the stored book and never the draft.
         var seenSchedules = await http.RequestServices.GetRequiredService<Previews>().NamesFor(who.Rights, stored.Book);
-        return new(who, http, stored, await FleetNames.Read(grains, who.Sight), seenSchedules);
+        return new(who, http, stored, await FleetNames.Read(grains, who.ClusterScope), seenSchedules);
     }
 }

@@ -31,8 +31,8 @@ internal sealed class FleetNames(Topology fleet, bool hasUnreadHost)
 
     private ILookup<ExceptionTarget, Target> ByKey => field ??= All.ToLookup(HoldReading.KeyOf);
 
-    public static async Task<FleetNames> Read(IGrainFactory grains, Sight sight) =>
-        new(await grains.ReadTopology(sight), await grains.HasUnreadNode(sight));
+    public static async Task<FleetNames> Read(IGrainFactory grains, ClusterScope clusterScope) =>
+        new(await grains.ReadTopology(clusterScope), await grains.HasUnreadNode(clusterScope));
 
     /// <summary>The machine of an id; null when it is gone.</summary>
     public Target? WithId(string id) => ById[id].FirstOrDefault();

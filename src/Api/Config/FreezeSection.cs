@@ -35,8 +35,8 @@ internal sealed class FreezeSection(Draft draft) : Section(draft)
     private SecretBox Box => Draft.Services.GetRequiredService<SecretBox>();
 
     /// <summary>True when the caller sees all that a freeze names.</summary>
-    public static bool IsSeen(Freeze freeze, Draft draft) => draft.Who.Sight.Clusters is null
-        || (draft.Who.Rights.OnAll(freeze.Clusters).HasFlag(Powers.View) && freeze.Schedules.All(draft.SeenSchedules.Contains));
+    public static bool IsSeen(Freeze freeze, Draft draft) => draft.Who.ClusterScope.Clusters is null
+        || (draft.Who.Rights.OnAll(freeze.Clusters).HasFlag(Permissions.View) && freeze.Schedules.All(draft.SeenSchedules.Contains));
 
     public override Task<List<Thing>> Stored() =>
         Task.FromResult(Draft.Stored.Book.Freezes.Where(freeze => IsSeen(freeze, Draft)).Select(ThingOf).ToList());

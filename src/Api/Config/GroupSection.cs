@@ -19,7 +19,7 @@ internal sealed class GroupSection(Draft draft) : Section(draft)
     public override int? Most => GroupRules.MaxCount;
 
     // Whoever sees single clusters is shown groups that are cut to those, and must not save them so.
-    public override Powers ReadWith => Powers.View;
+    public override Permissions ReadWith => Permissions.View;
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<GroupSpec>();
 

@@ -13,7 +13,7 @@ internal sealed class GuestSettingsSection(Draft draft) : ScopeSection(draft)
 
     public override string Kind => "guest setting";
 
-    public override Powers ReadWith => Powers.Administer;
+    public override Permissions ReadWith => Permissions.Administer;
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<GuestSettings>("scope", "machine", "cluster");
 

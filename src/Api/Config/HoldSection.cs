@@ -33,7 +33,7 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
     private DateTimeOffset Now => Draft.Clock.GetUtcNow();
 
     private ExceptionRecord[] Holds =>
-        field ??= [.. Draft.Stored.Holds.Where(hold => IsSetting(hold, Now) && Who.Sight.Sees(hold.Target.Cluster))];
+        field ??= [.. Draft.Stored.Holds.Where(hold => IsSetting(hold, Now) && Who.ClusterScope.Sees(hold.Target.Cluster))];
 
     /// <summary>True for a hold that belongs in a document. In data format 2, only its versions say that a rollback has made it.</summary>
     public static bool IsSetting(ExceptionRecord hold, DateTimeOffset now) =>
@@ -211,7 +211,7 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
 
         public DateTimeOffset? End() => Moments.ReadDate(ExpiresAt, TimeZoneInfo.Utc) is { Problem: null } end ? end.Value : null;
 
-        public ExceptionRequest Request(string? machine)
+        public HoldRequest Request(string? machine)
         {
             var fields = new JsonObject { ["agent_id"] = machine, ["reason"] = Reason, ["expires_at"] = ExpiresAt };
             if (Packages is not null)
@@ -219,7 +219,7 @@ internal sealed class HoldSection(Draft draft) : Section(draft)
                 fields["package_names"] = JsonSerializer.SerializeToNode(Packages);
             }
 
-            return fields.Deserialize<ExceptionRequest>(Fields.Json)!;
+            return fields.Deserialize<HoldRequest>(Fields.Json)!;
         }
 
         private IEnumerable<string> Names() => (Packages ?? []).Select(name => SourcePatterns.Read(name ?? string.Empty));

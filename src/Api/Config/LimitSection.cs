@@ -14,7 +14,7 @@ internal sealed class LimitSection(Draft draft) : Section(draft)
 
     public override string Kind => "limit";
 
-    public override Powers ReadWith => Powers.View;
+    public override Permissions ReadWith => Permissions.View;
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<AlertLimits>("scope");
 

@@ -355,7 +355,7 @@ internal sealed class Planning
     // The count is a line of the difference, so that every nannyctl shows it and the audit log has it.
     private async Task CountReach(Section[] sections)
     {
-        var count = new ReachCount(draft.Grains, [.. draft.Who.Sight.Clusters ?? Enumerable.Empty<ClusterId>()]);
+        var count = new ReachCount(draft.Grains, [.. draft.Who.ClusterScope.Clusters ?? Enumerable.Empty<ClusterId>()]);
         foreach (var (index, step) in puts.ToArray().Index())
         {
             var change = step.Change;

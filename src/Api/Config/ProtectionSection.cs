@@ -93,7 +93,7 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
             return target?.Id;
         }
 
-        var (guest, problem) = await Draft.Grains.ResolveGuest(target.Id, Who with { Needed = Powers.View });
+        var (guest, problem) = await Draft.Grains.ResolveGuest(target.Id, Who with { Needed = Permissions.View });
         if (guest is null)
         {
             entry.Errors["machine"] = [problem!.ProblemDetails.Detail!.Replace(target.Id, machine, StringComparison.Ordinal)];
@@ -102,5 +102,6 @@ internal sealed class ProtectionSection(Draft draft) : ScopeSection(draft)
         return guest?.Id;
     }
 
-    private bool IsSeen(string scope) => Targets.ClusterOf(scope) is { } cluster ? Who.Sight.Sees(cluster) : Who.Sight.Clusters is null;
+    private bool IsSeen(string scope) =>
+        Targets.ClusterOf(scope) is { } cluster ? Who.ClusterScope.Sees(cluster) : Who.ClusterScope.Clusters is null;
 }

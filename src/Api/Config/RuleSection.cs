@@ -28,7 +28,7 @@ internal sealed class RuleSection(Draft draft) : Section(draft)
 
     public override int? Most => AlertSettings.MaxCount;
 
-    public override Powers ReadWith => Powers.Administer;
+    public override Permissions ReadWith => Permissions.Administer;
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<NotificationRule>("name");
 

@@ -106,7 +106,7 @@ internal sealed class ScheduleSection(Draft draft) : Section(draft)
         }
 
         if (schedule.Filter is not null
-            && await Draft.Grains.List(new(schedule.Filter, Sort: null, Take: 0, Deleted: false), Who.Sight) is { Total: 0 })
+            && await Draft.Grains.List(new(schedule.Filter, Sort: null, Take: 0, Deleted: false), Who.ClusterScope) is { Total: 0 })
         {
             entry.Warnings.Add("It selects no machine now. Check the spelling of its tags, pools, names and filter.");
         }

@@ -22,7 +22,7 @@ internal abstract class Section(Draft draft)
     public abstract string Kind { get; }
 
     /// <summary>The permission, on all clusters, without which nothing of it is shown.</summary>
-    public virtual Powers ReadWith => Powers.None;
+    public virtual Permissions ReadWith => Permissions.None;
 
     /// <summary>The most of its things; null where entries may be passed over, so that their number says nothing.</summary>
     public virtual int? Most => null;

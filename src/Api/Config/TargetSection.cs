@@ -21,7 +21,7 @@ internal sealed class TargetSection(Draft draft) : Section(draft)
 
     public override int? Most => AlertSettings.MaxCount;
 
-    public override Powers ReadWith => Powers.Administer;
+    public override Permissions ReadWith => Permissions.Administer;
 
     protected override Dictionary<string, Type> Shape { get; } = ShapeOf<NotificationTarget>("name");
 

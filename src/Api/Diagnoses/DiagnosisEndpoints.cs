@@ -19,9 +19,9 @@ internal static class DiagnosisEndpoints
 {
     public static void MapDiagnoses(this IEndpointRouteBuilder routes)
     {
-        routes.MapPost("/api/agents/{id}/diagnose", Start).Needs(Powers.Operate).WithTags("Diagnoses").WithName("DiagnoseAgent")
+        routes.MapPost("/api/agents/{id}/diagnose", Start).Needs(Permissions.Operate).WithTags("Diagnoses").WithName("DiagnoseAgent")
             .WithSummary("Diagnose why a host or guest can't be updated. Changes nothing. The result is at the Location.");
-        routes.MapGet("/api/diagnoses/{id}", Get).Needs(Powers.View).WithTags("Diagnoses").WithName("GetDiagnosis")
+        routes.MapGet("/api/diagnoses/{id}", Get).Needs(Permissions.View).WithTags("Diagnoses").WithName("GetDiagnosis")
             .WithSummary("Get one diagnosis, with its checks once it has ended.");
     }
 
@@ -55,7 +55,7 @@ internal static class DiagnosisEndpoints
 
         var now = clock.GetUtcNow();
         var entry = target.Value.Diagnose(PatchStart.NewId(now), who.Name, now);
-        if (changelog is null && await grains.ProtectionCheck(found, who.Sight) is { } protection)
+        if (changelog is null && await grains.ProtectionCheck(found, who.ClusterScope) is { } protection)
         {
             entry = entry with { Operation = entry.Operation with { Diagnosis = new([protection]) } };
         }

@@ -23,15 +23,15 @@ internal static class FreezeEndpoints
     public static void MapFreezes(this IEndpointRouteBuilder routes)
     {
         var freezes = routes.MapGroup("/api/freezes").WithTags("Schedules");
-        freezes.MapGet("/", List).Needs(Powers.View).WithName("ListFreezes")
+        freezes.MapGet("/", List).Needs(Permissions.View).WithName("ListFreezes")
             .WithSummary("List freezes, each with its next 100 periods.");
-        freezes.MapPost("/", Add).Needs(Powers.Operate).WithName("AddFreeze")
+        freezes.MapPost("/", Add).Needs(Permissions.Operate).WithName("AddFreeze")
             .WithSummary("Create a freeze, unless its name is taken.");
-        freezes.MapPut("/{name}", Put).Needs(Powers.Operate).WithName("PutFreeze")
+        freezes.MapPut("/{name}", Put).Needs(Permissions.Operate).WithName("PutFreeze")
             .WithSummary(
                 "Create or replace a freeze: a range of days, an .ics file, or the address of one. A file or address is never returned. "
                 + "To keep it, send no from, until, calendar or url, and keep the time zone.");
-        freezes.MapDelete("/{name}", Remove).Needs(Powers.Operate).WithName("DeleteFreeze")
+        freezes.MapDelete("/{name}", Remove).Needs(Permissions.Operate).WithName("DeleteFreeze")
             .WithSummary("Delete a freeze. Windows that it has skipped are not caught up.");
         routes.MapPause();
     }
@@ -123,7 +123,7 @@ internal static class FreezeEndpoints
     /// <summary>The 403 for a person who may not have the server read a freeze's address; null when nothing is missing.</summary>
     internal static ProblemHttpResult? RefusedAddress(FreezeSpec spec, Requester who)
     {
-        if (spec.Url is not null && !who.Rights.Everywhere.HasFlag(Powers.Administer))
+        if (spec.Url is not null && !who.Rights.Everywhere.HasFlag(Permissions.Administer))
         {
             return TypedResults.Problem(Problems.Forbidden("url: only an administrator may give an address. Upload the file instead."));
         }
@@ -137,17 +137,17 @@ internal static class FreezeEndpoints
     // An empty list of schedules would mean all of them, so a word stands for those that the person does not see.
     private static Freeze AsSeen(Freeze freeze, Requester who, HashSet<string> schedules)
     {
-        if (who.Sight.Clusters is null)
+        if (who.ClusterScope.Clusters is null)
         {
             return freeze;
         }
 
         return freeze with
         {
-            Clusters = [.. freeze.Clusters.Where(who.Sight.Sees)],
+            Clusters = [.. freeze.Clusters.Where(who.ClusterScope.Sees)],
             Schedules = [.. freeze.Schedules.Select(name => schedules.Contains(name) ? name : "(hidden)").Distinct()],
         };
     }
 
-    private static bool Sees(Requester who, Freeze freeze) => freeze.Clusters is [] || freeze.Clusters.Any(who.Sight.Sees);
+    private static bool Sees(Requester who, Freeze freeze) => freeze.Clusters is [] || freeze.Clusters.Any(who.ClusterScope.Sees);
 }

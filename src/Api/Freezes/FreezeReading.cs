@@ -21,7 +21,7 @@ internal static partial class FreezeReading
     {
         var before = book.Freezes.FirstOrDefault(kept => kept.Name == name);
         var zone = errors.ReadZone(spec.TimeZone, clock, before?.TimeZone);
-        var clusters = await errors.ReadClusters(spec.Clusters, before?.Clusters, who.Sight, grains);
+        var clusters = await errors.ReadClusters(spec.Clusters, before?.Clusters, who.ClusterScope, grains);
         if (clusters is [] && who.Reach.Clusters is { } reach)
         {
             clusters = [.. reach];

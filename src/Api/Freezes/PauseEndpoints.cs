@@ -27,11 +27,11 @@ internal static class PauseEndpoints
     public static void MapPause(this IEndpointRouteBuilder routes)
     {
         var pause = routes.MapGroup("/api/pause").WithTags("Schedules");
-        pause.MapGet("/", Get).Needs(Powers.View).WithName("GetPause")
+        pause.MapGet("/", Get).Needs(Permissions.View).WithName("GetPause")
             .WithSummary("Say whether all schedules are paused, and by whom.");
-        pause.MapPut("/", Pause).NeedsEverywhere(Powers.Operate).WithName("PauseSchedules")
+        pause.MapPut("/", Pause).NeedsEverywhere(Permissions.Operate).WithName("PauseSchedules")
             .WithSummary("Pause all schedules: work that has not begun is withdrawn, and windows are skipped.");
-        pause.MapDelete("/", Resume).NeedsEverywhere(Powers.Operate).WithName("ResumeSchedules")
+        pause.MapDelete("/", Resume).NeedsEverywhere(Permissions.Operate).WithName("ResumeSchedules")
             .WithSummary("Resume all schedules from their next windows on.");
     }
 

@@ -32,17 +32,17 @@ internal static class GroupEndpoints
     public static void MapGroups(this IEndpointRouteBuilder routes)
     {
         var groups = routes.MapGroup("/api/groups").WithTags("Groups");
-        groups.MapGet("/", List).Needs(Powers.View).WithName("ListGroups")
+        groups.MapGet("/", List).Needs(Permissions.View).WithName("ListGroups")
             .WithSummary("List groups with their rules and members.");
-        groups.MapGet("/{name}", Get).Needs(Powers.View).WithName("GetGroup")
+        groups.MapGet("/{name}", Get).Needs(Permissions.View).WithName("GetGroup")
             .WithSummary("Get one group with its rules and members.");
-        groups.MapPost("/", Add).NeedsEverywhere(Powers.Operate).WithName("AddGroup")
+        groups.MapPost("/", Add).NeedsEverywhere(Permissions.Operate).WithName("AddGroup")
             .WithSummary("Create a group, unless its name is taken.");
-        groups.MapPut("/{name}", Put).NeedsEverywhere(Powers.Operate).WithName("PutGroup")
+        groups.MapPut("/{name}", Put).NeedsEverywhere(Permissions.Operate).WithName("PutGroup")
             .WithSummary("Create or replace a group. A circle in after is refused with its names.");
-        routes.MapPost("/api/previews/group", Preview).WithTags("Groups").NeedsEverywhere(Powers.Operate).WithName("PreviewGroup")
+        routes.MapPost("/api/previews/group", Preview).WithTags("Groups").NeedsEverywhere(Permissions.Operate).WithName("PreviewGroup")
             .WithSummary("List the members that a group would have. Changes nothing.").ThatChangesNothing();
-        groups.MapDelete("/{name}", Remove).NeedsEverywhere(Powers.Operate).WithName("DeleteGroup")
+        groups.MapDelete("/{name}", Remove).NeedsEverywhere(Permissions.Operate).WithName("DeleteGroup")
             .WithSummary("Delete a group that no other group, schedule or freeze names.");
     }
 
@@ -173,18 +173,18 @@ internal static class GroupEndpoints
     private static async Task<GroupRules> ReadSeen(Requester who, IGrainFactory grains)
     {
         var rules = await grains.ReadGroups();
-        if (who.Sight.Clusters is null || rules.All is [])
+        if (who.ClusterScope.Clusters is null || rules.All is [])
         {
             return rules;
         }
 
-        var seen = await grains.List(new(Filter: null, Sort: null, Take: null, Deleted: false), who.Sight);
-        return new([.. rules.All.Select(group => GroupSight.Of(group, seen.Rows))]);
+        var seen = await grains.List(new(Filter: null, Sort: null, Take: null, Deleted: false), who.ClusterScope);
+        return new([.. rules.All.Select(group => ScopedGroups.Of(group, seen.Rows))]);
     }
 
     private static async Task<GroupView> View(Group group, MemberGap[] gaps, Requester who, IGrainFactory grains)
     {
-        var members = await grains.List(new(group.Members, "name", Take: 10, Deleted: false) { WithoutSpares = true }, who.Sight);
+        var members = await grains.List(new(group.Members, "name", Take: 10, Deleted: false) { WithoutSpares = true }, who.ClusterScope);
         return new(group.Name, GroupSpec.Of(group), group.Members, members.Total, [.. members.Rows.Select(AgentRow.NameOf)])
         {
             Unprotected = gaps.OfGroup(group.Name),

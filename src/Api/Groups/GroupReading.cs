@@ -67,7 +67,7 @@ internal static class GroupReading
 
     /// <summary>True when a group selects no machine that the person sees.</summary>
     public static async Task<bool> HasNoMember(this Group group, Requester who, IGrainFactory grains) =>
-        await grains.List(new(group.Members, Sort: null, Take: 0, Deleted: false), who.Sight) is { Total: 0 };
+        await grains.List(new(group.Members, Sort: null, Take: 0, Deleted: false), who.ClusterScope) is { Total: 0 };
 
     /// <summary>Names the schedules, freezes and settings of alerts that keep a group from being deleted.</summary>
     public static IEnumerable<string> UsersOf(this ScheduleBook book, string group, AlertSettings alerts) =>

@@ -25,7 +25,7 @@ internal static class HistoryEndpoints
     private const int RollbacksRead = 500;
 
     public static void MapHistory(this IEndpointRouteBuilder routes) =>
-        routes.MapGet("/api/history", List).Needs(Powers.View).WithTags("Patches").WithName("ListHistory")
+        routes.MapGet("/api/history", List).Needs(Permissions.View).WithTags("Patches").WithName("ListHistory")
             .WithSummary("List updates, repairs and reboots, newest first. Checks and runs with nothing to do are left out.");
 
     internal static async Task<Results<Ok<HistoryEntry[]>, ValidationProblem, ProblemHttpResult>> List(
@@ -39,7 +39,7 @@ internal static class HistoryEndpoints
         var errors = new Dictionary<string, string[]>();
         var query = new HistoryQuery(errors.Number("per_page", pageSize, 1, LargestPage) ?? UsualPageSize)
         {
-            Clusters = who.Sight.Ids(),
+            Clusters = who.ClusterScope.Ids(),
             Package = string.IsNullOrWhiteSpace(package) ? null : package.Trim(),
             Since = errors.TimeBack("since", since, clock.GetUtcNow()),
             Before = string.IsNullOrEmpty(before) ? null : before,
@@ -103,7 +103,7 @@ internal static class HistoryEndpoints
         // A standalone node shuts its guests down itself, so they have no task of their own for that.
         if (guest.Node is { Agent: { } node } && (await grains.ReadView(guest.Cluster)).Nodes.Count is 1)
         {
-            parts.Add(new(node.Value) { Work = WorkKind.Restart });
+            parts.Add(new(node.Value) { Work = WorkKind.Reboot });
         }
 
         return [.. parts];

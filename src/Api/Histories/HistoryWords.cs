@@ -74,7 +74,7 @@ internal static class HistoryWords
         var restarted = task.Evidence?.Repair?.Restarted ?? [];
         return task.Work switch
         {
-            WorkKind.Restart => ("rebooted", "Rebooted"),
+            WorkKind.Reboot => ("rebooted", "Rebooted"),
             WorkKind.CampaignStep => ("moved", $"{task.Reason} during a rolling update"),
             WorkKind.Rollback when task.Evidence?.RestoredAs is { } vmid => ("undone", $"Restored from a backup as guest {vmid}"),
             WorkKind.Rollback => ("undone", "Rolled back to a snapshot"),

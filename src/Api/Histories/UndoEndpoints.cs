@@ -23,7 +23,7 @@ internal static class UndoEndpoints
     private const int MostNamed = 5;
 
     public static void MapUndo(this IEndpointRouteBuilder routes) =>
-        routes.MapGet("/api/agents/{id}/undo", Get).Needs(Powers.View).WithTags("Protection").WithName("GetUndo")
+        routes.MapGet("/api/agents/{id}/undo", Get).Needs(Permissions.View).WithTags("Protection").WithName("GetUndo")
             .WithSummary("Get the ways to undo an update, each with what it would lose or what stands in its way.");
 
     internal static async Task<Results<Ok<UndoView>, ProblemHttpResult>> Get(

@@ -87,7 +87,7 @@ internal static class DecisionPage
 
     private static async Task<bool> IsConnected(ClusterId cluster, string? agent, IGrainFactory grains)
     {
-        var known = await grains.SeenClusters(Sight.All);
+        var known = await grains.SeenClusters(ClusterScope.All);
         if (!known.Contains(cluster))
         {
             return false;

@@ -13,6 +13,7 @@ using NannyOrleans.Protocol;
 using OpenIddict.Abstractions;
 using OpenIddict.Server.AspNetCore;
 using static OpenIddict.Abstractions.OpenIddictConstants;
+using Permissions = NannyOrleans.Domain.Access.Permissions;
 
 namespace NannyOrleans.Api.HostRegistration;
 
@@ -78,7 +79,7 @@ internal static class DeviceEndpoints
         }
 
         // Who lets a host in gives it root's work to do; who signs in a command line gives it no more than he has himself.
-        if (IsAgent(asked) && !(await authorization.AuthorizeAsync(approver, null, new PermissionRequirement(Powers.Administer, Everywhere: true))).Succeeded)
+        if (IsAgent(asked) && !(await authorization.AuthorizeAsync(approver, null, new PermissionRequirement(Permissions.Administer, Everywhere: true))).Succeeded)
         {
             await refusals.Note(new(Audited.Actor(approver), "approve-agent", asked.GetClaim(AgentClaims.Node)!, Audited.Address(http), "forbidden"));
             return IsCommandLine(http)

@@ -25,9 +25,9 @@ internal static class UpgradeCheckEndpoints
 
     public static void MapUpgradeChecks(this IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/api/upgrade-checks", Get).Needs(Powers.View).WithTags("Host upgrades").WithName("GetUpgradeChecks")
+        routes.MapGet("/api/upgrade-checks", Get).Needs(Permissions.View).WithTags("Host upgrades").WithName("GetUpgradeChecks")
             .WithSummary("Get the last result of pve8to9 for all nodes, a cluster or one node. Failures come first.");
-        routes.MapPost("/api/upgrade-checks", Start).Needs(Powers.Operate).WithTags("Host upgrades").WithName("StartUpgradeChecks")
+        routes.MapPost("/api/upgrade-checks", Start).Needs(Permissions.Operate).WithTags("Host upgrades").WithName("StartUpgradeChecks")
             .WithSummary("Run pve8to9 --full on all nodes, a cluster or one node. It installs nothing.");
     }
 

@@ -4,6 +4,7 @@ using Microsoft.OpenApi;
 using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Agents;
 using NannyOrleans.Api.Http;
+using NannyOrleans.Contracts.PackageHolds;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
@@ -27,6 +28,11 @@ internal static class ApiDocument
         [nameof(FindingState)] = "HoleState",
         [nameof(FindingTotals)] = "HoleTotals",
         [nameof(FleetFindings)] = "FleetHoles",
+        [nameof(AppliedHold)] = "PackageExceptionApplied",
+        [nameof(HoldRequest)] = "ExceptionRequest",
+        [nameof(HoldView)] = "ExceptionView",
+        [nameof(RebootForecast)] = "RestartForecast",
+        [nameof(RebootOutlook)] = "RestartOutlook",
         [nameof(MachineStatus)] = "Standing",
         [nameof(UpdateWatch)] = "Aftercare",
         [nameof(VulnerabilityName)] = "HoleName",

@@ -34,14 +34,14 @@ internal sealed partial class HttpsEndpoints(
         app.MapGet(ServerAuthority.Path, endpoints.Authority).AllowAnonymous().ExcludeFromDescription();
 
         var routes = audited.MapGroup("/api/server").WithTags("Server");
-        routes.MapGet("/install-line", endpoints.InstallLine).Needs(Powers.View).WithName("GetInstallLine")
+        routes.MapGet("/install-line", endpoints.InstallLine).Needs(Permissions.View).WithName("GetInstallLine")
             .WithSummary("Get the command that connects a host, for the address of this request or for the one that is named.");
-        routes.MapGet("/plain-port", endpoints.GetPlainPort).Needs(Powers.View).WithName("GetPlainPort")
+        routes.MapGet("/plain-port", endpoints.GetPlainPort).Needs(Permissions.View).WithName("GetPlainPort")
             .WithSummary("Get whether other machines can use the server without encryption.");
-        routes.MapPost("/plain-port/close", endpoints.Close).NeedsEverywhere(Powers.Administer).WithName("ClosePlainPort")
+        routes.MapPost("/plain-port/close", endpoints.Close).NeedsEverywhere(Permissions.Administer).WithName("ClosePlainPort")
             .WithSummary("Refuse requests without encryption from other machines. Agents that this may cut off are named first.")
             .ProducesProblem(StatusCodes.Status409Conflict);
-        routes.MapPost("/plain-port/open", endpoints.Open).NeedsEverywhere(Powers.Administer).WithName("OpenPlainPort")
+        routes.MapPost("/plain-port/open", endpoints.Open).NeedsEverywhere(Permissions.Administer).WithName("OpenPlainPort")
             .WithSummary("Accept requests without encryption from other machines again.");
     }
 

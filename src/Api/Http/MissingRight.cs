@@ -24,7 +24,7 @@ internal sealed record MissingRight(string Words)
     public const string OfPerson = "This is for the agents of hosts.";
 
     /// <summary>What is missing on one cluster. One on which the person has no role is not named.</summary>
-    public static string On(ClusterId cluster, Rights rights, Powers needed)
+    public static string On(ClusterId cluster, Rights rights, Permissions needed)
     {
         if (!rights.Scope.HasFlag(needed))
         {
@@ -41,7 +41,7 @@ internal sealed record MissingRight(string Words)
     }
 
     /// <summary>What is missing wherever one looks, or is there for single clusters where it must be for all.</summary>
-    public static string Anywhere(Rights rights, Powers needed) => rights switch
+    public static string Anywhere(Rights rights, Permissions needed) => rights switch
     {
         _ when !rights.Scope.HasFlag(needed) => OfToken(rights.Scope, needed),
         { Grants: [] } => $"You have no role yet; this needs the permission to {Name(needed)}.",
@@ -50,14 +50,15 @@ internal sealed record MissingRight(string Words)
         _ => $"Your role is {Roles(rights.Grants)}; this needs the permission to {Name(needed)}.",
     };
 
-    private static string OfToken(Powers scope, Powers needed)
+    private static string OfToken(Permissions scope, Permissions needed)
     {
-        var may = Enum.GetValues<Powers>().Where(power => power is not (Powers.None or Powers.All) && scope.HasFlag(power)).Select(Name);
+        var may = Enum.GetValues<Permissions>()
+            .Where(power => power is not (Permissions.None or Permissions.All) && scope.HasFlag(power)).Select(Name);
         return $"This token may only {string.Join(" and ", may)}, as its scope says; this needs the permission to {Name(needed)}.";
     }
 
     private static string Roles(IEnumerable<Grant> grants) =>
         string.Join(" and ", grants.Select(grant => $"{grant.Role}".ToLowerInvariant()).Distinct());
 
-    private static string Name(Powers power) => $"{power}".ToLowerInvariant();
+    private static string Name(Permissions power) => $"{power}".ToLowerInvariant();
 }

@@ -19,7 +19,7 @@ internal static class LeavingEndpoints
 
     public static void MapLeaving(this IEndpointRouteBuilder routes)
     {
-        var api = routes.MapGroup("/api").Needs(Powers.Administer).WithTags("Leaving");
+        var api = routes.MapGroup("/api").Needs(Permissions.Administer).WithTags("Leaving");
         api.MapDelete("/agents/{id}", ForgetAgent).WithName("ForgetAgent")
             .WithSummary(
                 "Forget a host, machine or deleted guest: ends its tasks, revokes its agent, drops tags and holds. History stays.");

@@ -18,7 +18,7 @@ internal static class MetricsEndpoints
     private static readonly TimeSpan UsualSpan = TimeSpan.FromHours(1);
 
     public static void MapMetrics(this IEndpointRouteBuilder routes) => routes.MapGet("/api/agents/{id}/metrics", Get)
-        .Needs(Powers.View).WithTags("Metrics").WithName("GetMetrics")
+        .Needs(Permissions.View).WithTags("Metrics").WithName("GetMetrics")
         .WithSummary("Get metrics: a host's samples of the last 24 hours (resolution=raw), or a host's or guest's means over five minutes of the last 30 days (5m).")
         .Produces<MetricsAnswer>().ProducesValidationProblem().ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
 

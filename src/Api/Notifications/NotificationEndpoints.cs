@@ -26,7 +26,7 @@ internal static class NotificationEndpoints
 
     public static void MapNotifications(this IEndpointRouteBuilder routes)
     {
-        var all = routes.MapGroup("/api/notifications").NeedsEverywhere(Powers.Administer).WithTags("Notifications");
+        var all = routes.MapGroup("/api/notifications").NeedsEverywhere(Permissions.Administer).WithTags("Notifications");
         all.MapGet("/targets", Targets).WithName("ListTargets")
             .WithSummary("List the notification targets with their delivery status, without their secrets.");
         all.MapPut("/targets/{name}", PutTarget).WithName("PutTarget").WithSummary("Create or replace a target.");
@@ -156,7 +156,7 @@ internal static class NotificationEndpoints
         };
         if (target.Kind is "proxmox")
         {
-            var clusters = await grains.ReadClusters(Sight.All);
+            var clusters = await grains.ReadClusters(ClusterScope.All);
             var to = PastedText.Value(target.To);
             var meant = clusters.Where(cluster => to is null || cluster.Name == to || cluster.Id.Value == to).ToArray();
             errors.Check("to", meant is [_], "Name the one cluster whose notifications are to be used.");

@@ -15,7 +15,7 @@ internal static class OperationCalls
     {
         if (!JobId.TryParse(id, null, out var job) || await grains.GetGrain<IOperationGrain>(job.Value).Get() is not { } operation
             || (kind is not null && (operation.Kind != kind || operation.Work is WorkKind.UpgradeCheck))
-            || !who.Sight.Sees(operation.Cluster))
+            || !who.ClusterScope.Sees(operation.Cluster))
         {
             var what = kind switch
             {

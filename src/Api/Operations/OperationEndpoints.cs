@@ -9,7 +9,7 @@ namespace NannyOrleans.Api.Operations;
 /// <summary>Whatever a message or a campaign names by its id: patches, restarts, diagnoses, and what a campaign does beside them.</summary>
 internal static class OperationEndpoints
 {
-    public static void MapOperations(this IEndpointRouteBuilder routes) => routes.MapGet("/api/operations/{id}", Get).Needs(Powers.View).WithTags("Operations")
+    public static void MapOperations(this IEndpointRouteBuilder routes) => routes.MapGet("/api/operations/{id}", Get).Needs(Permissions.View).WithTags("Operations")
         .WithName("GetOperation").WithSummary("Get any task by its id, with the output of its commands. That includes steps of a rolling update, such as a migration.");
 
     /// <param name="id">The operation's id.</param>

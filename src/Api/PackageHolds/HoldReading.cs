@@ -9,9 +9,9 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Clusters;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -24,7 +24,7 @@ internal static class HoldReading
     private const int MostPending = 1000;
 
     /// <summary>The grain of all holds.</summary>
-    public static IPackageExceptionsGrain Holds(this IGrainFactory grains) => grains.GetGrain<IPackageExceptionsGrain>(0);
+    public static IHoldsGrain Holds(this IGrainFactory grains) => grains.GetGrain<IHoldsGrain>(0);
 
     /// <summary>Makes a new hold. For a VM with an agent inside, the machine is that agent's.</summary>
     public static ExceptionRecord HoldOn(this PackageExceptionChange asked, Target machine, string id, Requester who, DateTimeOffset now) =>
@@ -52,7 +52,7 @@ internal static class HoldReading
             return problem;
         }
 
-        Judged<IReadOnlyList<ExceptionRecord>> judged = PackageExceptions.Add(stored, hold, hold.CreatedAt);
+        Judged<IReadOnlyList<ExceptionRecord>> judged = HoldRules.Add(stored, hold, hold.CreatedAt);
         var doubt = warns ? HoldChecks.Doubt(name, hold.PackageNames, held, await grains.PendingOn(machine)) : null;
         return doubt is null ? judged : judged with { Warnings = [doubt] };
     }
@@ -64,7 +64,7 @@ internal static class HoldReading
     {
         var problem = who.Refused(hold.Target.Cluster);
         var isOver = hold.IsExpired(now) && change.ExpiresAt is null;
-        if (problem is null && !isOver && await grains.Find(hold.AgentId, Sight.All) is [var target])
+        if (problem is null && !isOver && await grains.Find(hold.AgentId, ClusterScope.All) is [var target])
         {
             var others = await grains.HeldOn(target, [.. stored.Where(other => other.Id != hold.Id)], rules, now);
             var before = hold.IsExpired(now) ? others : others.Union(hold.PackageNames);
@@ -76,7 +76,7 @@ internal static class HoldReading
             return problem;
         }
 
-        return PackageExceptions.Change(stored, hold.Id, change, now);
+        return HoldRules.Change(stored, hold.Id, change, now);
     }
 
     /// <summary>Refuses a group with which one of its members holds too much.</summary>
@@ -107,7 +107,7 @@ internal static class HoldReading
     public static async Task<Dictionary<ExceptionTarget, string>> NamesOf(this IGrainFactory grains, IReadOnlyList<ExceptionRecord> holds)
     {
         var names = new Dictionary<ExceptionTarget, string>();
-        var clusters = holds.Select(hold => hold.Target.Cluster).Intersect(await grains.SeenClusters(Sight.All));
+        var clusters = holds.Select(hold => hold.Target.Cluster).Intersect(await grains.SeenClusters(ClusterScope.All));
         foreach (var cluster in await Task.WhenAll(clusters.Select(grains.ReadView)))
         {
             foreach (var host in cluster.Nodes)
@@ -149,7 +149,7 @@ internal static class HoldReading
         this IGrainFactory grains, Target target, IReadOnlyList<ExceptionRecord> holds, GroupRules rules, DateTimeOffset now)
     {
         var ofGroups = rules.Holds(await grains.GroupsOf(rules, target)).SelectMany(hold => hold.PackageNames);
-        return [.. PackageExceptions.For(holds, KeyOf(target), now).SelectMany(hold => hold.PackageNames).Union(ofGroups)];
+        return [.. HoldRules.For(holds, KeyOf(target), now).SelectMany(hold => hold.PackageNames).Union(ofGroups)];
     }
 
     // The names of a machine's pending updates; null when they are not all known.

@@ -29,7 +29,7 @@ internal static class BatchStart
         PatchRequest request, JobId id, PatchOrder order, Requester who, IGrainFactory grains, UpdateSources sources, DateTimeOffset now)
     {
         var tasks = new SourceTasks(grains, sources, now);
-        var known = request.AgentIds is { Count: <= Few } ? [] : Places(await grains.ReadTopology(Sight.All), who);
+        var known = request.AgentIds is { Count: <= Few } ? [] : Places(await grains.ReadTopology(ClusterScope.All), who);
         List<BatchTarget> targets;
         if (request.Filter is { } filter)
         {
@@ -94,7 +94,8 @@ internal static class BatchStart
 
         if (order.Protection is not null && who.Reach.Clusters is not null)
         {
-            var foreign = (await grains.ReadTopology(Sight.All)).Standalone.Where(one => one.Vm is { } vm && !who.Reach.Sees(vm.Cluster));
+            var foreign =
+                (await grains.ReadTopology(ClusterScope.All)).Standalone.Where(one => one.Vm is { } vm && !who.Reach.Sees(vm.Cluster));
             if (foreign.Any(machine => targets.Exists(target => target.Cluster == machine.Id)))
             {
                 return (null,
@@ -125,7 +126,7 @@ internal static class BatchStart
         return (BatchViews.Of(new(batch, new OperationStatus?[targets.Count])), null);
     }
 
-    private static async Task<BatchTarget> Resolve(string text, Requester who, IGrainFactory grains, DateTimeOffset now) => await grains.Find(text, who.Sight) switch
+    private static async Task<BatchTarget> Resolve(string text, Requester who, IGrainFactory grains, DateTimeOffset now) => await grains.Find(text, who.ClusterScope) switch
     {
         [] or [{ Guest: null, Node.Agent: null }] => Refused(text, NotFound(text), now),
         [var one] => await PlaceOf(one, who, grains) is var place && (place.Allowed || one.Id == text)
@@ -161,7 +162,7 @@ internal static class BatchStart
         var machines = topology.Standalone.Where(machine => machine.Node.Agent is not null).ToDictionary(machine => machine.Node.Agent!.Value, machine => machine.Id);
         foreach (var (cluster, node) in topology.Clusters.SelectMany(cluster => cluster.Nodes.Select(node => (cluster.Id, node))).Concat(topology.Standalone.Select(machine => (machine.Id, machine.Node))))
         {
-            if (!who.Sight.Sees(cluster))
+            if (!who.ClusterScope.Sees(cluster))
             {
                 continue;
             }

@@ -119,16 +119,16 @@ internal sealed record OperationListRequest
 
         if (AgentId?.Trim() is { Length: > 0 } text)
         {
-            query = query with { Target = await grains.Find(text, who.Sight) is [var one] ? one.Id : text };
+            query = query with { Target = await grains.Find(text, who.ClusterScope) is [var one] ? one.Id : text };
         }
 
         if (Cluster?.Trim() is { Length: > 0 } called)
         {
-            var named = ClusterId.TryParse(called, null, out _) ? [] : (await grains.ReadClusters(who.Sight)).Where(cluster => cluster.Name == called).ToArray();
+            var named = ClusterId.TryParse(called, null, out _) ? [] : (await grains.ReadClusters(who.ClusterScope)).Where(cluster => cluster.Name == called).ToArray();
             query = query with { Cluster = named is [var only] ? only.Id.Value : called };
         }
 
-        if (who.Sight.Clusters is { } seen)
+        if (who.ClusterScope.Clusters is { } seen)
         {
             query = query with { Clusters = [.. seen.Select(cluster => cluster.Value)] };
         }

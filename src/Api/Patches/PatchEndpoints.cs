@@ -19,18 +19,18 @@ internal static class PatchEndpoints
     public static void MapPatches(this IEndpointRouteBuilder routes)
     {
         var patches = routes.MapGroup("/api/patches").WithTags("Patches");
-        patches.MapPost("/", Start).Needs(Powers.Operate).WithName("StartPatch")
+        patches.MapPost("/", Start).Needs(Permissions.Operate).WithName("StartPatch")
             .WithSummary(
                 "Check for updates or install them on one machine. With agent_ids, a filter or several sources it returns a batch.")
             .AnswersOneOf(StatusCodes.Status202Accepted, typeof(PatchView), typeof(BatchView));
-        patches.MapGet("/", List).Needs(Powers.View).WithName("ListPatches")
+        patches.MapGet("/", List).Needs(Permissions.View).WithName("ListPatches")
             .WithSummary("List update tasks, running and ended, newest first, 100 a page. The total is in X-Total-Count.")
             .Produces<IEnumerable<PatchView>>().ProducesValidationProblem();
-        patches.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetPatch")
+        patches.MapGet("/{id}", Get).Needs(Permissions.View).WithName("GetPatch")
             .WithSummary("Get one update task, with its result once it has ended.");
-        patches.MapPost("/{id}/cancel", Cancel).Needs(Powers.Operate).WithName("CancelPatch")
+        patches.MapPost("/{id}/cancel", Cancel).Needs(Permissions.Operate).WithName("CancelPatch")
             .WithSummary("Cancel an update task. One that was not sent never runs. A running one may finish its current package.");
-        patches.MapGet("/{id}/output", OutputStream.Get).Needs(Powers.View).WithName("GetPatchOutput")
+        patches.MapGet("/{id}/output", OutputStream.Get).Needs(Permissions.View).WithName("GetPatchOutput")
             .WithSummary("Get the output of an update task so far; follow=true streams it as server-sent events (output, status, end).")
             .Produces<OutputView>().ProducesProblem(StatusCodes.Status404NotFound).ProducesValidationProblem();
     }

@@ -49,7 +49,7 @@ internal static class PatchStart
         if (target.Guest is { } vm && GuestAgents.NeedsRetry(vm))
         {
             await new GuestAgentRetries(grains, TimeProvider.System).Retry(target);
-            target = await grains.Find(target.Id, Sight.All) is [var refreshed] ? refreshed : target;
+            target = await grains.Find(target.Id, ClusterScope.All) is [var refreshed] ? refreshed : target;
         }
 
         var entry = await grains.PreparePatch(settings, id, target, order, now);

@@ -119,7 +119,7 @@ internal sealed class SourceTasks(IGrainFactory grains, UpdateSources sources, D
         var machines = new Dictionary<string, Target>();
         if (targets.Count > Few)
         {
-            foreach (var member in FleetMember.Of(await grains.ReadTopology(Sight.All), new([])))
+            foreach (var member in FleetMember.Of(await grains.ReadTopology(ClusterScope.All), new([])))
             {
                 machines[member.Target.Id] = member.Target;
                 machines[member.Around?.Id ?? member.Target.Id] = member.Target;
@@ -130,7 +130,7 @@ internal sealed class SourceTasks(IGrainFactory grains, UpdateSources sources, D
 
         foreach (var target in targets.Where(target => target.Step is BatchStep.Waiting))
         {
-            if (await grains.Find(target.AgentId, Sight.All) is [var found])
+            if (await grains.Find(target.AgentId, ClusterScope.All) is [var found])
             {
                 machines[target.AgentId] = await grains.Inside(found);
             }

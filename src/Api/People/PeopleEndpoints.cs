@@ -220,7 +220,7 @@ internal static class PeopleEndpoints
     private static async Task<IReadOnlyList<Grant>> GrantsOf(IReadOnlyList<RoleRequest?> roles, Dictionary<string, string[]> errors, Requester who, IGrainFactory grains)
     {
         var known = roles.Any(role => role!.Cluster is not null) ? await grains.GetGrain<IFleetGrain>(0).Clusters() : [];
-        var named = roles.Any(role => role!.Cluster is not null && !ClusterId.TryParse(role.Cluster, null, out _)) ? await grains.ReadClusters(who.Sight) : [];
+        var named = roles.Any(role => role!.Cluster is not null && !ClusterId.TryParse(role.Cluster, null, out _)) ? await grains.ReadClusters(who.ClusterScope) : [];
         var granted = new List<Grant>();
         for (var i = 0; i < roles.Count; i++)
         {

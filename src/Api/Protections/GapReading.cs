@@ -30,7 +30,7 @@ internal static class GapReading
 
         var members = await grains.ReadMembers(all.Rules, clusters: []);
         var gaps = new List<MemberGap>();
-        foreach (var member in members.Where(member => who.Sight.Sees(member.Home)))
+        foreach (var member in members.Where(member => who.ClusterScope.Sees(member.Home)))
         {
             if (member.Gap(scopes) is { } gap)
             {
@@ -50,10 +50,10 @@ internal static class GapReading
         ProtectionGaps.Of(merged, asked: null, await grains.Inside(guest), guest);
 
     /// <summary>The check that a diagnosis has of a target's protection; null without one.</summary>
-    public static async Task<Check?> ProtectionCheck(this IGrainFactory grains, Target target, Sight sight)
+    public static async Task<Check?> ProtectionCheck(this IGrainFactory grains, Target target, ClusterScope clusterScope)
     {
         var guest = target;
-        if (target.Machine?.Vm is { } vm && await grains.Find(vm.Guest, sight) is [var around])
+        if (target.Machine?.Vm is { } vm && await grains.Find(vm.Guest, clusterScope) is [var around])
         {
             guest = around;
         }

@@ -27,13 +27,13 @@ internal static class GuestSettingsEndpoints
     public static void MapGuestSettings(this IEndpointRouteBuilder routes)
     {
         var settings = routes.MapGroup("/api/guest-settings").WithTags("Guest settings");
-        settings.MapGet("/", List).NeedsEverywhere(Powers.Administer).WithName("ListGuestSettings")
+        settings.MapGet("/", List).NeedsEverywhere(Permissions.Administer).WithName("ListGuestSettings")
             .WithSummary("List the scopes that have guest settings.");
-        settings.MapGet("/{scope}", Get).NeedsEverywhere(Powers.Administer).WithName("GetGuestSettings")
+        settings.MapGet("/{scope}", Get).NeedsEverywhere(Permissions.Administer).WithName("GetGuestSettings")
             .WithSummary("Get a scope's guest settings. For one machine, also get what is in effect, and where each value comes from.");
-        settings.MapPut("/{scope}", Put).NeedsEverywhere(Powers.Administer).WithName("PutGuestSettings")
+        settings.MapPut("/{scope}", Put).NeedsEverywhere(Permissions.Administer).WithName("PutGuestSettings")
             .WithSummary("Replace a scope's guest settings. A field that is left out comes from the wider scopes.");
-        settings.MapDelete("/{scope}", Remove).NeedsEverywhere(Powers.Administer).WithName("DeleteGuestSettings")
+        settings.MapDelete("/{scope}", Remove).NeedsEverywhere(Permissions.Administer).WithName("DeleteGuestSettings")
             .WithSummary("Remove a scope's guest settings, so that it inherits from the wider scopes.");
     }
 
@@ -218,7 +218,7 @@ internal static class GuestSettingsEndpoints
             return [];
         }
 
-        var members = await grains.List(new(group.Members, "name", Take: null, Deleted: false) { WithoutSpares = true }, Sight.All);
+        var members = await grains.List(new(group.Members, "name", Take: null, Deleted: false) { WithoutSpares = true }, ClusterScope.All);
         return GuestSettingsWarnings.Of(members.Rows);
     }
 

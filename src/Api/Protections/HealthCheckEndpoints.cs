@@ -17,7 +17,7 @@ internal static class HealthCheckEndpoints
     private const int TasksRead = 20;
 
     public static void MapHealthCoverage(this IEndpointRouteBuilder routes) =>
-        routes.MapGet("/api/agents/{id}/health-checks", Get).Needs(Powers.View).WithTags("Protection").WithName("GetHealthChecks")
+        routes.MapGet("/api/agents/{id}/health-checks", Get).Needs(Permissions.View).WithTags("Protection").WithName("GetHealthChecks")
             .WithSummary("Get what the health checks of a machine cover, and what they do not.");
 
     internal static async Task<Results<Ok<HealthChecksView>, ProblemHttpResult>> Get(

@@ -29,7 +29,7 @@ internal static class MemberGuard
         return Forbidden(MemberChanges.OfMachine(stored.GuestRules, target, change));
     }
 
-    private static bool IsAdministrator(Requester who) => who.Rights.Everywhere.HasFlag(Powers.Administer);
+    private static bool IsAdministrator(Requester who) => who.Rights.Everywhere.HasFlag(Permissions.Administer);
 
     private static ProblemHttpResult? Forbidden(string? why)
     {

@@ -28,15 +28,15 @@ internal static class ProtectionEndpoints
     public static void MapProtections(this IEndpointRouteBuilder routes)
     {
         var protections = routes.MapGroup("/api/protections").WithTags("Protection");
-        protections.MapGet("/", List).Needs(Powers.View).WithName("ListProtections")
+        protections.MapGet("/", List).Needs(Permissions.View).WithName("ListProtections")
             .WithSummary("List the scopes that have a protection.");
-        protections.MapGet("/{scope}", Get).Needs(Powers.View).WithName("GetProtection")
+        protections.MapGet("/{scope}", Get).Needs(Permissions.View).WithName("GetProtection")
             .WithSummary("Get a scope's protection, and its guests that can't have it. For a guest, also get the protection in effect.");
-        protections.MapGet("/{scope}/preview", Preview).Needs(Powers.View).WithName("PreviewProtection")
+        protections.MapGet("/{scope}/preview", Preview).Needs(Permissions.View).WithName("PreviewProtection")
             .WithSummary("List the guests of a scope that could not have their protection with another method. It changes nothing.");
-        protections.MapPut("/{scope}", Put).Needs(Powers.Operate).WithName("PutProtection")
+        protections.MapPut("/{scope}", Put).Needs(Permissions.Operate).WithName("PutProtection")
             .WithSummary("Set a scope's protection. Only an administrator adds a health check that runs a command.");
-        protections.MapDelete("/{scope}", Remove).Needs(Powers.Operate).WithName("DeleteProtection")
+        protections.MapDelete("/{scope}", Remove).Needs(Permissions.Operate).WithName("DeleteProtection")
             .WithSummary("Remove a scope's protection, so that it inherits from the wider scopes.");
     }
 
@@ -44,7 +44,7 @@ internal static class ProtectionEndpoints
     {
         var all = await grains.GetGrain<IGroupsGrain>(0).All();
         var seen = all.Protections
-            .Where(scope => Targets.ClusterOf(scope.Key) is not { } cluster || who.Sight.Sees(cluster))
+            .Where(scope => Targets.ClusterOf(scope.Key) is not { } cluster || who.ClusterScope.Sees(cluster))
             .WidestFirst();
         var views = seen.Select(async scope => new ProtectionView(scope.Key, await grains.NameOfScope(scope.Key), scope.Value));
         return TypedResults.Ok(await Task.WhenAll(views));
@@ -185,7 +185,7 @@ internal static class ProtectionEndpoints
         var addedProbes = protection?.Probes?.Except(stored.Protections.GetValueOrDefault(scope)?.Probes ?? []);
         if (addedProbes is not null && addedProbes.Any(probe => probe.Command is not null))
         {
-            who = who with { Needed = Powers.Administer };
+            who = who with { Needed = Permissions.Administer };
         }
 
         var forbidden = Targets.ClusterOf(scope) is { } cluster ? who.Refused(cluster) : who.Refused([]);
@@ -217,7 +217,7 @@ internal static class ProtectionEndpoints
         if (target is not { Guest: { } guest })
         {
             // The scope of a guest that is gone can still be removed.
-            var isLeft = all.Protections.ContainsKey(scope) && Targets.ClusterOf(scope) is { } cluster && who.Sight.Sees(cluster);
+            var isLeft = all.Protections.ContainsKey(scope) && Targets.ClusterOf(scope) is { } cluster && who.ClusterScope.Sees(cluster);
             if (problem is null || isLeft)
             {
                 return (own, null);

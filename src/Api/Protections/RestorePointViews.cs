@@ -29,7 +29,7 @@ internal static class RestorePointViews
         }
 
         string[] undoes = [.. option.Undone.SelectMany(update => update.Findings?.Packages ?? []).Select(package => $"{package}")];
-        if (option.IsOfWorseGuest)
+        if (option.IsOfUnhealthyGuest)
         {
             warning = $"It was made while the guest was unhealthy, so going back to it does not fix the guest. {warning}";
         }
@@ -56,7 +56,7 @@ internal static class RestorePointViews
     private static string? NoteOf(RollbackOption option) => option switch
     {
         { IsLastGood: true } => "last good state, before the guest became unhealthy",
-        { IsOfWorseGuest: true } => "made while the guest was unhealthy",
+        { IsOfUnhealthyGuest: true } => "made while the guest was unhealthy",
         _ => null,
     };
 

@@ -28,9 +28,9 @@ internal static class RevertEndpoints
     public static void MapReverts(this IEndpointRouteBuilder routes)
     {
         var agent = routes.MapGroup("/api/agents/{id}").WithTags("Protection");
-        agent.MapGet("/repairs", Get).Needs(Powers.View).WithName("GetRepairs")
+        agent.MapGet("/repairs", Get).Needs(Permissions.View).WithName("GetRepairs")
             .WithSummary("Get how a machine is repaired after a bad update, and which of its updates can be reverted now.");
-        agent.MapPost("/revert", Start).Needs(Powers.Operate).WithName("StartRevert")
+        agent.MapPost("/revert", Start).Needs(Permissions.Operate).WithName("StartRevert")
             .WithSummary("Revert packages of an update to their previous versions, and hold them. Data is left alone.");
     }
 

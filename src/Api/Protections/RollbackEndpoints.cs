@@ -21,13 +21,13 @@ internal static class RollbackEndpoints
     public static void MapRollbacks(this IEndpointRouteBuilder routes)
     {
         var api = routes.MapGroup("/api").WithTags("Protection");
-        api.MapGet("/agents/{id}/restore-points", Points).Needs(Powers.View).WithName("ListRestorePoints")
+        api.MapGet("/agents/{id}/restore-points", Points).Needs(Permissions.View).WithName("ListRestorePoints")
             .WithSummary("List the snapshots and backups that a guest can be rolled back to, newest first, with what each would undo.");
-        api.MapPost("/agents/{id}/restore-points/remove", Remove).Needs(Powers.Operate).WithName("RemoveRestorePoint")
+        api.MapPost("/agents/{id}/restore-points/remove", Remove).Needs(Permissions.Operate).WithName("RemoveRestorePoint")
             .WithSummary("Remove a snapshot or backup that NannyOrleans has made. Asking again gives the same task.");
-        api.MapPost("/rollbacks", Start).Needs(Powers.Operate).WithName("StartRollback")
+        api.MapPost("/rollbacks", Start).Needs(Permissions.Operate).WithName("StartRollback")
             .WithSummary("Roll a guest back to a snapshot, or restore a backup as a new guest that takes its place.");
-        api.MapGet("/rollbacks", List).Needs(Powers.View).WithName("ListRollbacks")
+        api.MapGet("/rollbacks", List).Needs(Permissions.View).WithName("ListRollbacks")
             .WithSummary("List rollbacks, newest first, 100 a page. The total is in X-Total-Count.")
             .Produces<IEnumerable<OperationView>>().ProducesValidationProblem();
     }

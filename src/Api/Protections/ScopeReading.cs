@@ -28,7 +28,7 @@ internal static class ScopeReading
     /// <summary>The name of a scope's guest or machine; else the scope.</summary>
     public static async Task<string> NameOfScope(this IGrainFactory grains, string scope)
     {
-        if (!ProtectionScopes.IsWide(scope) && await grains.Find(scope, Sight.All) is [var target])
+        if (!ProtectionScopes.IsWide(scope) && await grains.Find(scope, ClusterScope.All) is [var target])
         {
             return FleetMember.NameOf(target);
         }

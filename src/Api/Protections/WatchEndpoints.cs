@@ -22,11 +22,11 @@ internal static class WatchEndpoints
     public static void MapWatches(this IEndpointRouteBuilder routes)
     {
         var agent = routes.MapGroup("/api/agents/{id}").WithTags("Protection");
-        agent.MapGet("/aftercare", Get).Needs(Powers.View).WithName("GetAftercare")
+        agent.MapGet("/aftercare", Get).Needs(Permissions.View).WithName("GetAftercare")
             .WithSummary("Get whether a machine has been unhealthy since an update, or still waits for its second health check.");
-        agent.MapPost("/probe", Probe).Needs(Powers.Operate).WithName("ProbeAgain")
+        agent.MapPost("/probe", Probe).Needs(Permissions.Operate).WithName("ProbeAgain")
             .WithSummary("Check a machine that is marked as unhealthy, without waiting for its next health check.");
-        agent.MapPost("/accept", Accept).Needs(Powers.Operate).WithName("AcceptState")
+        agent.MapPost("/accept", Accept).Needs(Permissions.Operate).WithName("AcceptState")
             .WithSummary("Accept the state of a machine that is marked as unhealthy, or has an open failure. "
                 + "Schedules update it again, and its snapshot is removed when it expires.");
     }

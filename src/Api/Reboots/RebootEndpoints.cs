@@ -20,16 +20,16 @@ internal static class RebootEndpoints
     public static void MapReboots(this IEndpointRouteBuilder routes)
     {
         var reboots = routes.MapGroup("/api/reboots").WithTags("Reboots");
-        reboots.MapPost("/", Start).Needs(Powers.Operate).WithName("StartReboot")
+        reboots.MapPost("/", Start).Needs(Permissions.Operate).WithName("StartReboot")
             .WithSummary(
                 "Reboot a host, guest or machine. Waits while packages are being changed there. If a condition is not met, the answer "
                 + "is 409 cluster-not-ready, and gates lists the conditions.");
-        reboots.MapGet("/", List).Needs(Powers.View).WithName("ListReboots")
+        reboots.MapGet("/", List).Needs(Permissions.View).WithName("ListReboots")
             .WithSummary("List reboots, running and ended, newest first, 100 a page. The total is in X-Total-Count.")
             .Produces<IEnumerable<RebootView>>().ProducesValidationProblem();
-        reboots.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetReboot")
+        reboots.MapGet("/{id}", Get).Needs(Permissions.View).WithName("GetReboot")
             .WithSummary("Get one reboot: whether it is over, and how it ended.");
-        reboots.MapPost("/{id}/cancel", Cancel).Needs(Powers.Operate).WithName("CancelReboot")
+        reboots.MapPost("/{id}/cancel", Cancel).Needs(Permissions.Operate).WithName("CancelReboot")
             .WithSummary("Cancel a reboot that has not begun.");
     }
 
@@ -67,16 +67,17 @@ internal static class RebootEndpoints
 
         var id = PatchStart.NewId(now);
         var entry = restarted.Value.Reboot(id, ask.Reason, ask.TimeoutSeconds ?? OperationTarget.UsualRebootSeconds, ask.WaitSeconds ?? PatchOrder.UsualWaitSeconds, person, now);
-        if (ask.Force && entry.Job is RebootHost && who.Refused(target.Cluster, Powers.Force) is { } mayNot)
+        if (ask.Force && entry.Job is RebootHost && who.Refused(target.Cluster, Permissions.Force) is { } mayNot)
         {
             return mayNot;
         }
 
         // Most guests have no conditions, so "force" without the permission is no mistake there. It only counts for nothing.
-        var force = ask.Force && who.Refused(target.Cluster, Powers.Force) is null;
+        var force = ask.Force && who.Refused(target.Cluster, Permissions.Force) is null;
         try
         {
-            var (started, gates) = await log.Start(entry.Operation, () => grains.StartRestart(entry, target, force, clock, who.Sight));
+            var (started, gates) =
+                await log.Start(entry.Operation, () => grains.StartReboot(entry, target, force, clock, who.ClusterScope));
             if (started.IsRefused)
             {
                 return TypedResults.Problem(started.Refusal.ToProblem(gates));

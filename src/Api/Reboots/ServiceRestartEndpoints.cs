@@ -16,7 +16,7 @@ namespace NannyOrleans.Api.Reboots;
 internal static class ServiceRestartEndpoints
 {
     public static void MapServiceRestarts(this IEndpointRouteBuilder routes) =>
-        routes.MapPost("/api/service-restarts", Start).WithTags("Reboots").Needs(Powers.Operate).WithName("RestartServices")
+        routes.MapPost("/api/service-restarts", Start).WithTags("Reboots").Needs(Permissions.Operate).WithName("RestartServices")
             .WithSummary(
                 "Restart the services that use outdated libraries in a guest or machine; or in many, which answers a batch. Read and cancel its "
                 + "task under /api/patches.")

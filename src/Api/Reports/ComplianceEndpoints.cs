@@ -18,7 +18,7 @@ internal static class ComplianceEndpoints
 
     public static void MapCompliance(this IEndpointRouteBuilder routes)
     {
-        var compliance = routes.MapGroup("/api/compliance").Needs(Powers.View).WithTags("Compliance");
+        var compliance = routes.MapGroup("/api/compliance").Needs(Permissions.View).WithTags("Compliance");
         compliance.MapGet("/", Report).WithName("GetCompliance")
             .WithSummary("Get what was open at the end of a day and for how long, and what was installed in the period before.")
             .Produces<ComplianceReport>().ProducesValidationProblem();
@@ -43,11 +43,11 @@ internal static class ComplianceEndpoints
         var take = errors.Number("rows", rows, 0, int.MaxValue) ?? int.MaxValue;
         errors.Check("format", format is null or "json" or "csv" or "html", "It must be json, csv or html.");
         errors.Check("details", details is null or "true" or "false", "It must be true or false.");
-        var sight = who.Sight;
+        var clusterScope = who.ClusterScope;
         if (!string.IsNullOrEmpty(cluster))
         {
-            var clusters = await errors.ReadClusters([cluster], null, who.Sight, grains);
-            sight = new Sight(clusters.ToHashSet());
+            var clusters = await errors.ReadClusters([cluster], null, who.ClusterScope, grains);
+            clusterScope = new ClusterScope(clusters.ToHashSet());
         }
 
         if (errors.Count > 0)
@@ -72,7 +72,7 @@ internal static class ComplianceEndpoints
         }
 
         var endOfDay = last.AddDays(1).AddMilliseconds(-1);
-        var query = new ComplianceQuery(first, endOfDay, sight.Ids(), only, take);
+        var query = new ComplianceQuery(first, endOfDay, clusterScope.Ids(), only, take);
         await turns.Answer(http, mayBeLarge: take > ReportTurns.ExtractRows && only is null, Make);
         return TypedResults.Empty;
 
@@ -123,7 +123,7 @@ internal static class ComplianceEndpoints
     internal static async Task<Ok<IReadOnlyList<TrendDay>>> Trend(Requester who, IGrainFactory grains, TimeProvider clock)
     {
         var today = DateOnly.FromDateTime(clock.GetUtcNow().UtcDateTime);
-        var days = await grains.GetGrain<IComplianceGrain>(0).Trend(today.AddDays(-TrendDays), who.Sight.Ids());
+        var days = await grains.GetGrain<IComplianceGrain>(0).Trend(today.AddDays(-TrendDays), who.ClusterScope.Ids());
         return TypedResults.Ok(days);
     }
 

@@ -184,7 +184,7 @@ internal static class ReportWords
         var result = install.Failure is null ? "succeeded" : $"failed: {install.Name} {FailureAdvice.Of(install.Failure).Cause}";
         return install.Outcome switch
         {
-            UpdateOutcome.Worse when install.Failure is null => "succeeded, and the machine turned worse later",
+            UpdateOutcome.Unhealthy when install.Failure is null => "succeeded, and the machine turned worse later",
             UpdateOutcome.RolledBack when !JobCode.IsUndone(install.Failure) => $"{result}; rolled back later",
             UpdateOutcome.Accepted => $"{result}; the machine was worse, and a person has accepted that",
             _ => result,

@@ -19,9 +19,9 @@ internal static class AutomationEndpoints
     public static void MapAutomation(this IEndpointRouteBuilder routes)
     {
         var automation = routes.MapGroup(Path).WithTags("Schedules");
-        automation.MapGet("/", Get).Needs(Powers.View).WithName("GetAutomation")
+        automation.MapGet("/", Get).Needs(Permissions.View).WithName("GetAutomation")
             .WithSummary("Get the schedules of the recommended setup as a few switches and times.");
-        automation.MapPatch("/", Change).Needs(Powers.Operate).WithName("ChangeAutomation")
+        automation.MapPatch("/", Change).Needs(Permissions.Operate).WithName("ChangeAutomation")
             .WithSummary("Create, move or disable those schedules together. Other options stay, and overlapping windows are refused.");
     }
 

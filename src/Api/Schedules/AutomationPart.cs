@@ -29,7 +29,7 @@ internal sealed record AutomationPart(
 
     public static readonly AutomationPart Reboots = new(
         Coverage.RebootsName, "the guests' reboots", "reboot_guests", "weekly_when", spec => spec.RebootGuests,
-        (schedule, when) => when.Every is "week" && schedule.RestartsOldCode)
+        (schedule, when) => when.Every is "week" && schedule.RebootsOldCode)
     {
         Offer = OfferNames.GuestReboots,
     };

@@ -23,11 +23,11 @@ internal static class CalendarEndpoints
     public static void MapCalendar(this IEndpointRouteBuilder routes)
     {
         var calendar = routes.MapGroup("/api/calendar").WithTags("Schedules");
-        calendar.MapGet("/", List).Needs(Powers.View).WithName("PreviewSchedules")
+        calendar.MapGet("/", List).Needs(Permissions.View).WithName("PreviewSchedules")
             .WithSummary("List the coming windows with their machines, forecast, freezes and conflicts.");
-        calendar.MapPost("/subscription", Subscribe).Needs(Powers.View).WithName("SubscribeToCalendar")
+        calendar.MapPost("/subscription", Subscribe).Needs(Permissions.View).WithName("SubscribeToCalendar")
             .WithSummary("Make the secret address of an .ics feed of the windows that the caller sees. An earlier address ends.");
-        calendar.MapDelete("/subscription", Unsubscribe).Needs(Powers.View).WithName("UnsubscribeFromCalendar")
+        calendar.MapDelete("/subscription", Unsubscribe).Needs(Permissions.View).WithName("UnsubscribeFromCalendar")
             .WithSummary("End the caller's address of the .ics feed.");
         routes.MapGet(FeedPath, Feed).AllowAnonymous().ExcludeFromDescription();
     }

@@ -29,9 +29,9 @@ internal static class CoverageEndpoints
     public static void MapCoverage(this IEndpointRouteBuilder routes)
     {
         var coverage = routes.MapGroup("/api/coverage").WithTags("Schedules");
-        coverage.MapGet("/", Get).NeedsEverywhere(Powers.Administer).WithName("GetCoverage")
+        coverage.MapGet("/", Get).NeedsEverywhere(Permissions.Administer).WithName("GetCoverage")
             .WithSummary("List the offers: VMs, images and helper scripts that aren't updated, and features that are off.");
-        coverage.MapPost("/", Answer).NeedsEverywhere(Powers.Administer).WithName("AnswerCoverage")
+        coverage.MapPost("/", Answer).NeedsEverywhere(Permissions.Administer).WithName("AnswerCoverage")
             .WithSummary("Accept or decline offers by name. Accepting one changes the guest settings, protection or schedules it needs.");
     }
 

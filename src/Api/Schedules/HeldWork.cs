@@ -38,7 +38,7 @@ internal static class HeldWork
             }
 
             var machines = batch.Targets
-                .Where(target => target is { Step: BatchStep.Waiting, Cluster: { } cluster } && who.Sight.Sees(cluster))
+                .Where(target => target is { Step: BatchStep.Waiting, Cluster: { } cluster } && who.ClusterScope.Sees(cluster))
                 .DistinctBy(target => target.AgentId)
                 .Count();
             if (machines > 0)
@@ -59,7 +59,7 @@ internal static class HeldWork
             var pending = await grains.GetGrain<IOperationsGrain>(0).List(new(kind, 0, MostRead)
             {
                 Statuses = [OperationStatus.Pending],
-                Clusters = who.Sight.Clusters?.Select(cluster => cluster.Value).ToArray(),
+                Clusters = who.ClusterScope.Clusters?.Select(cluster => cluster.Value).ToArray(),
             });
             var changes = pending.Operations.Where(task => task.Work.ChangesMachine() && task.Campaign is null);
             lines.AddRange(changes.Select(task => $"{task.Words().Running} {task.Name} ({task.Id})"));

@@ -19,9 +19,9 @@ internal static class PresetEndpoints
     public static void MapPresets(this IEndpointRouteBuilder routes)
     {
         var presets = routes.MapGroup("/api/presets").WithTags("Schedules");
-        presets.MapPost("/recommended", AddRecommended).Needs(Powers.Operate).WithName("AddRecommendedSetup")
+        presets.MapPost("/recommended", AddRecommended).Needs(Permissions.Operate).WithName("AddRecommendedSetup")
             .WithSummary("Apply the recommended setup: protection, and schedules for guests and nodes. Your own settings are kept.");
-        presets.MapPost("/homelab", AddPreset).Needs(Powers.Operate).WithName("AddHomelabPreset")
+        presets.MapPost("/homelab", AddPreset).Needs(Permissions.Operate).WithName("AddHomelabPreset")
             .WithSummary("Create a homelab's schedules: guests on Sunday, nodes on the first Saturday with approval.");
     }
 
@@ -114,7 +114,7 @@ internal static class PresetEndpoints
 
         kept.AddRange(request.Schedules is false ? [] : ExplainStaying(request, book, who));
         kept.Add(plan.WarnIfUnprotected());
-        kept.Add(who.Sight.Clusters is null ? DescribeOpenOffers(groups, book) : null);
+        kept.Add(who.ClusterScope.Clusters is null ? DescribeOpenOffers(groups, book) : null);
         note.Detail = request.DryRun is true ? "only previewed" : string.Join(' ', changes);
         return TypedResults.Ok(new SetupView(changes, [.. kept.OfType<string>()]));
     }

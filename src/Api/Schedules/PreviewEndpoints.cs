@@ -21,25 +21,25 @@ internal static class PreviewEndpoints
     public static void MapPreviews(this IEndpointRouteBuilder routes)
     {
         var previews = routes.MapGroup("/api/previews").WithTags("Schedules");
-        previews.MapGet("/choices", ListChoices).Needs(Powers.View).WithName("ListMachineChoices")
+        previews.MapGet("/choices", ListChoices).Needs(Permissions.View).WithName("ListMachineChoices")
             .WithSummary("List the tags, pools and names by which machines can be chosen: 200 of each, the most used first.");
-        previews.MapPost("/schedule", PreviewSchedule).Needs(Powers.Operate).WithName("PreviewSchedule")
+        previews.MapPost("/schedule", PreviewSchedule).Needs(Permissions.Operate).WithName("PreviewSchedule")
             .WithSummary("Say what a schedule would do to each machine, and list its next three runs. Changes nothing.")
             .ThatChangesNothing();
     }
 
     internal static async Task<Ok<MachineChoices>> ListChoices(Requester who, IGrainFactory grains, Previews previews)
     {
-        var sight = who.Sight;
+        var clusterScope = who.ClusterScope;
         var rows = new List<AgentRow>();
         foreach (var member in await previews.Fleet(await grains.Book().Get()))
         {
-            if (sight.Sees(member.Target.Cluster))
+            if (clusterScope.Sees(member.Target.Cluster))
             {
                 rows.Add(member.Rows[0]);
             }
 
-            if (member.Around is { } vm && sight.Sees(vm.Cluster))
+            if (member.Around is { } vm && clusterScope.Sees(vm.Cluster))
             {
                 rows.Add(member.Rows[1]);
             }

@@ -103,10 +103,10 @@ internal sealed class Previews(
     }
 
     /// <summary>True when a person sees all clusters that a schedule may work in.</summary>
-    public static bool SeesWhole(Rights rights, Schedule schedule) => rights.OnAll(schedule.Clusters).HasFlag(Powers.View);
+    public static bool SeesWhole(Rights rights, Schedule schedule) => rights.OnAll(schedule.Clusters).HasFlag(Permissions.View);
 
     private static bool Sees(Rights rights, Schedule schedule, Selections selected) =>
-        SeesWhole(rights, schedule) || selected.BySchedule[schedule.Id].Reached.Any(rights.Sight.Sees);
+        SeesWhole(rights, schedule) || selected.BySchedule[schedule.Id].Reached.Any(rights.ClusterScope.Sees);
 
     private async Task<Preview> PreviewOf(Schedule schedule, Rights rights, ScheduleBook book, Selections selected)
     {
@@ -124,11 +124,11 @@ internal sealed class Previews(
             };
         }
 
-        var sight = rights.Sight;
-        RunTarget[] seen = [.. selection.Targets.Where(target => sight.Sees(target))];
-        return new Preview(context with { Ring = ScheduleSight.Of(context.Ring) }, seen, selected.Rules, perHost)
+        var clusterScope = rights.ClusterScope;
+        RunTarget[] seen = [.. selection.Targets.Where(target => clusterScope.Sees(target))];
+        return new Preview(context with { Ring = ScopedSchedules.Of(context.Ring) }, seen, selected.Rules, perHost)
         {
-            Gaps = [.. selection.Gaps.Where(gap => Targets.ClusterOf(gap.Id) is { } cluster && sight.Sees(cluster))],
+            Gaps = [.. selection.Gaps.Where(gap => Targets.ClusterOf(gap.Id) is { } cluster && clusterScope.Sees(cluster))],
             IsPartial = true,
         };
     }
@@ -241,7 +241,7 @@ internal sealed class Previews(
 
         var protection = new RunProtection(schedule, fleet, scopes);
         var targets = protection.Skip(RunTargets.Of(schedule, chosen.Value, fleet, durations));
-        return new(targets, protection.Gaps(targets), ScheduleSight.Reached(schedule, targets, chosen.Value, fleet, durations))
+        return new(targets, protection.Gaps(targets), ScopedSchedules.Reached(schedule, targets, chosen.Value, fleet, durations))
         {
             WaysBack = protection.WaysBackOf(targets),
             LeftOut = FoundSources.LeftOutBy(schedule, fleet),

@@ -25,19 +25,19 @@ internal static class RunEndpoints
     public static void MapRuns(this IEndpointRouteBuilder routes)
     {
         var runs = routes.MapGroup(ScheduleEndpoints.Path + "/{name}/runs").WithTags("Schedules");
-        runs.MapGet("/", List).Needs(Powers.View).WithName("ListRuns")
+        runs.MapGet("/", List).Needs(Permissions.View).WithName("ListRuns")
             .WithSummary("List a schedule's recent runs, newest first, skipped and missed ones too.");
-        runs.MapPost("/", Start).Needs(Powers.Operate).WithName("StartRun")
+        runs.MapPost("/", Start).Needs(Permissions.Operate).WithName("StartRun")
             .WithSummary("Open an extra window now. Freezes, approval and rings apply as always.");
-        runs.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetRun")
+        runs.MapGet("/{id}", Get).Needs(Permissions.View).WithName("GetRun")
             .WithSummary("Get a run with each machine's plan, result, or reason for being skipped.");
-        runs.MapGet("/{id}/plan", GetPlan).Needs(Powers.View).WithName("GetRunPlan")
+        runs.MapGet("/{id}/plan", GetPlan).Needs(Permissions.View).WithName("GetRunPlan")
             .WithSummary("List the packages and versions that a run's plan has for each machine that still waits.");
-        runs.MapPost("/{id}/approve", Approve).Needs(Powers.Approve).WithName("ApproveRun")
+        runs.MapPost("/{id}/approve", Approve).Needs(Permissions.Approve).WithName("ApproveRun")
             .WithSummary("Approve a run's plan: exactly what it lists is installed in the window.");
-        runs.MapPost("/{id}/reject", Reject).Needs(Powers.Approve).WithName("RejectRun")
+        runs.MapPost("/{id}/reject", Reject).Needs(Permissions.Approve).WithName("RejectRun")
             .WithSummary("Reject a run's plan, or take an approval back: the window is skipped.");
-        routes.MapGet("/api/last-report", GetLastReport).WithTags("Schedules").Needs(Powers.View).WithName("GetLastReport")
+        routes.MapGet("/api/last-report", GetLastReport).WithTags("Schedules").Needs(Permissions.View).WithName("GetLastReport")
             .WithSummary("Get the report of the last night that changed something, or of a recent one that has left a machine down.");
     }
 
@@ -50,7 +50,7 @@ internal static class RunEndpoints
             return problem!;
         }
 
-        return TypedResults.Ok(await grains.SeenRuns(schedule, who.Sees(schedule) ? Sight.All : who.Sight, int.MaxValue));
+        return TypedResults.Ok(await grains.SeenRuns(schedule, who.Sees(schedule) ? ClusterScope.All : who.ClusterScope, int.MaxValue));
     }
 
     internal static async Task<Results<Accepted<RunSummary>, ProblemHttpResult>> Start(
@@ -87,7 +87,7 @@ internal static class RunEndpoints
             RunStatus.Starting or RunStatus.Planning => null,
             RunStatus.AwaitingApproval or RunStatus.Ready or RunStatus.Rejected => PlanReport.Build(run),
             _ when run.Schedule.Action is ScheduleAction.Check => null,
-            _ => (await grains.ReadResults(who.Sight)).Build([run]),
+            _ => (await grains.ReadResults(who.ClusterScope)).Build([run]),
         };
         var view = new RunView(RunSummary.Of(run), RunTargetView.AllOf(run)) { Report = report, CheckResults = run.CheckResults };
         return TypedResults.Ok(view);
@@ -121,7 +121,7 @@ internal static class RunEndpoints
             {
                 Source = target.Source,
             };
-            var maySee = who.Sees(run.Schedule) || who.Sight.Sees(target.Via.Cluster);
+            var maySee = who.Sees(run.Schedule) || who.ClusterScope.Sees(target.Via.Cluster);
             if (!maySee || await grains.GetGrain<IOperationGrain>(unknown.Plan.Value).Get() is not { Findings: { } findings } check)
             {
                 return unknown;
@@ -197,11 +197,12 @@ internal static class RunEndpoints
         var recent = await grains.ReadRecentRuns(schedules, DateTimeOffset.MinValue);
         var nights = Night.Group(recent.Where(entry => entry.Run.EndedAt is not null), now);
         var candidates = nights.Where(night => night.HasEvents).TakeLast(NightsSearched).Reverse().Concat(nights.TakeLast(1));
-        var results = nights is [] ? null : await grains.ReadResults(who.Sight);
+        var results = nights is [] ? null : await grains.ReadResults(who.ClusterScope);
         RunReport? newest = null;
         foreach (var night in candidates)
         {
-            var runs = (await grains.ReadRuns(night)).Select(run => who.Sees(run.Schedule) ? run : ScheduleSight.Of(run, who.Sight));
+            var runs =
+                (await grains.ReadRuns(night)).Select(run => who.Sees(run.Schedule) ? run : ScopedSchedules.Of(run, who.ClusterScope));
             if (runs.OfType<ScheduleRun>().ToArray() is not [_, ..] seen)
             {
                 continue;
@@ -219,16 +220,17 @@ internal static class RunEndpoints
     }
 
     /// <summary>The newest runs of a schedule, with the numbers of the machines in sight. Runs for none of those are left out.</summary>
-    internal static async Task<RunSummary[]> SeenRuns(this IGrainFactory grains, Schedule schedule, Sight sight, int count)
+    internal static async Task<RunSummary[]> SeenRuns(this IGrainFactory grains, Schedule schedule, ClusterScope clusterScope, int count)
     {
         var summaries = await grains.RunsOf(schedule).Runs(count);
-        if (sight.Clusters is null)
+        if (clusterScope.Clusters is null)
         {
             return summaries;
         }
 
         var runs = await Task.WhenAll(summaries.Select(summary => grains.RunsOf(schedule).Find(summary.Id)));
-        return [.. runs.OfType<ScheduleRun>().Select(run => ScheduleSight.Of(run, sight)).OfType<ScheduleRun>().Select(RunSummary.Of)];
+        return [.. runs.OfType<ScheduleRun>().Select(run => ScopedSchedules.Of(run, clusterScope))
+            .OfType<ScheduleRun>().Select(RunSummary.Of)];
     }
 
     private static async Task<string?> WhyIdle(Schedule schedule, Requester who, IGrainFactory grains, Previews previews)
@@ -257,9 +259,9 @@ internal static class RunEndpoints
             return (null, TypedResults.Problem(Problems.NotFound("run", id)));
         }
 
-        if (who.Needed is Powers.View && !who.Sees(run.Schedule))
+        if (who.Needed is Permissions.View && !who.Sees(run.Schedule))
         {
-            if (ScheduleSight.Of(run, who.Sight) is not { } part)
+            if (ScopedSchedules.Of(run, who.ClusterScope) is not { } part)
             {
                 return (null, TypedResults.Problem(Problems.NotFound("run", id)));
             }

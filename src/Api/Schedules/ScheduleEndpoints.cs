@@ -32,17 +32,17 @@ internal static class ScheduleEndpoints
     public static void MapSchedules(this IEndpointRouteBuilder routes)
     {
         var schedules = routes.MapGroup(Path).WithTags("Schedules");
-        schedules.MapGet("/", List).Needs(Powers.View).WithName("ListSchedules")
+        schedules.MapGet("/", List).Needs(Permissions.View).WithName("ListSchedules")
             .WithSummary("List schedules, each with its next window and its last run.");
-        schedules.MapPost("/", Add).Needs(Powers.Operate).WithName("AddSchedule")
+        schedules.MapPost("/", Add).Needs(Permissions.Operate).WithName("AddSchedule")
             .WithSummary("Create a schedule. It acts with the caller's rights at the time of each run.");
-        schedules.MapGet("/{name}", Get).Needs(Powers.View).WithName("GetSchedule")
+        schedules.MapGet("/{name}", Get).Needs(Permissions.View).WithName("GetSchedule")
             .WithSummary("Get one schedule with its next window and its last run.");
-        schedules.MapPut("/{name}", Replace).Needs(Powers.Operate).WithName("ReplaceSchedule")
+        schedules.MapPut("/{name}", Replace).Needs(Permissions.Operate).WithName("ReplaceSchedule")
             .WithSummary("Replace a schedule's settings. The caller becomes its owner, and a waiting plan is dropped.");
-        schedules.MapDelete("/{name}", Remove).Needs(Powers.Operate).WithName("DeleteSchedule")
+        schedules.MapDelete("/{name}", Remove).Needs(Permissions.Operate).WithName("DeleteSchedule")
             .WithSummary("Delete a schedule. Work that has not begun is withdrawn.");
-        schedules.MapGet("/{name}/targets", ListTargets).Needs(Powers.View).WithName("ListScheduleTargets")
+        schedules.MapGet("/{name}/targets", ListTargets).Needs(Permissions.View).WithName("ListScheduleTargets")
             .WithSummary("List the machines of a schedule's next window, with the reason for each that would be skipped.");
         routes.MapPreviews();
         routes.MapPresets();
@@ -53,7 +53,7 @@ internal static class ScheduleEndpoints
     internal static async Task<Ok<ScheduleView[]>> List(Requester who, IGrainFactory grains, Previews previews)
     {
         var visible = await previews.For(who.Rights, await grains.Book().Get());
-        var views = await Task.WhenAll(visible.Select(preview => ScheduleViews.Of(preview, who.Sight, grains)));
+        var views = await Task.WhenAll(visible.Select(preview => ScheduleViews.Of(preview, who.ClusterScope, grains)));
         return TypedResults.Ok(views);
     }
 
@@ -217,7 +217,7 @@ internal static class ScheduleEndpoints
             return (null, None(name));
         }
 
-        if (who.Needed is not Powers.View && who.Refused(found.Clusters) is { } refused)
+        if (who.Needed is not Permissions.View && who.Refused(found.Clusters) is { } refused)
         {
             return (null, refused);
         }
@@ -243,7 +243,7 @@ internal static class ScheduleEndpoints
             return null;
         }
 
-        return await ScheduleViews.Of(preview, who.Sight, grains);
+        return await ScheduleViews.Of(preview, who.ClusterScope, grains);
     }
 
     private static string? Doubts(Schedule schedule, ScheduleView? view, IEnumerable<string> warnings)

@@ -26,7 +26,7 @@ internal static class ScheduleReading
     {
         var now = clock.GetUtcNow();
         var zone = errors.ReadZone(spec.TimeZone, clock, before?.TimeZone);
-        var clusters = await errors.ReadClusters(spec.Clusters, before?.Clusters, who.Sight, grains);
+        var clusters = await errors.ReadClusters(spec.Clusters, before?.Clusters, who.ClusterScope, grains);
         if (clusters is [] && who.Reach.Clusters is { } reach)
         {
             clusters = [.. reach];
@@ -111,7 +111,7 @@ internal static class ScheduleReading
         }
 
         // A silo of the release before would restart without the check.
-        if (schedule.RestartsOldCode && (await grains.RefusedByOlderRelease("The option old_code")).ToResult() is { } unknownOption)
+        if (schedule.RebootsOldCode && (await grains.RefusedByOlderRelease("The option old_code")).ToResult() is { } unknownOption)
         {
             return unknownOption;
         }

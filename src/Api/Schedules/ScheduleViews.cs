@@ -9,11 +9,11 @@ namespace NannyOrleans.Api.Schedules;
 /// <summary>Makes the answers about schedules.</summary>
 internal static class ScheduleViews
 {
-    public static async Task<ScheduleView> Of(Preview preview, Sight sight, IGrainFactory grains)
+    public static async Task<ScheduleView> Of(Preview preview, ClusterScope clusterScope, IGrainFactory grains)
     {
         var schedule = preview.Context.Schedule;
-        var runs = await grains.SeenRuns(schedule, preview.IsPartial ? sight : Sight.All, count: 2);
-        var shown = preview.IsPartial ? ScheduleSight.Of(schedule, sight) : schedule;
+        var runs = await grains.SeenRuns(schedule, preview.IsPartial ? clusterScope : ClusterScope.All, count: 2);
+        var shown = preview.IsPartial ? ScopedSchedules.Of(schedule, clusterScope) : schedule;
         var (unfrozen, frozen) = preview.FirstUnfrozen(preview.Context.Now);
         var notice = preview.Context.Halt ?? preview.Context.Ring;
         ComingRun? next = null;

@@ -139,7 +139,7 @@ internal static class ScheduledCall
     {
         var limits = schedule.Patch with
         {
-            Work = WorkKind.Restart,
+            Work = WorkKind.Reboot,
             ChecksRestart = ScheduleSwitch.OldCode.Read(schedule) is true,
             TimeoutSeconds = request.TimeoutSeconds ?? OperationTarget.UsualRebootSeconds,
             WaitSeconds = request.WaitSeconds ?? PatchOrder.UsualWaitSeconds,

@@ -28,7 +28,7 @@ internal sealed class SetupPlan(
 
     public bool TurnsProtectionOn => ProtectsAll && groups.Protections.GetValueOrDefault(ProtectionScopes.Default)?.Method is null;
 
-    private bool ProtectsAll => setup.Protect && who.Rights.Everywhere.HasFlag(Powers.Operate);
+    private bool ProtectsAll => setup.Protect && who.Rights.Everywhere.HasFlag(Permissions.Operate);
 
     /// <summary>Adds a new or changed schedule to the plan, unless it or an earlier one is refused.</summary>
     public async Task Add(ScheduleSpec spec, Schedule? before = null)
@@ -78,7 +78,7 @@ internal sealed class SetupPlan(
     /// <summary>Declines the offers whose boxes an administrator has just cleared, so that they don't come back.</summary>
     public async Task Decline(string[] offers)
     {
-        if (offers.Length > 0 && added.Count > 0 && who.Rights.Everywhere.HasFlag(Powers.Administer))
+        if (offers.Length > 0 && added.Count > 0 && who.Rights.Everywhere.HasFlag(Permissions.Administer))
         {
             await grains.Book().Answer([.. offers, OfferNames.AllAtOnce], isYes: false);
         }

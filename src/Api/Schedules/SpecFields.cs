@@ -113,7 +113,8 @@ internal static partial class SpecFields
 
     /// <summary>Reads clusters by id or name. One that was forgotten since may stay.</summary>
     public static async Task<ClusterId[]> ReadClusters(
-        this Dictionary<string, string[]> errors, IReadOnlyList<string?>? texts, IReadOnlyList<ClusterId>? before, Sight sight,
+        this Dictionary<string, string[]> errors, IReadOnlyList<string?>? texts, IReadOnlyList<ClusterId>? before,
+        ClusterScope clusterScope,
         IGrainFactory grains)
     {
         if (texts is null or [])
@@ -122,11 +123,11 @@ internal static partial class SpecFields
         }
 
         var ids = await grains.GetGrain<IFleetGrain>(0).Clusters();
-        var named = await grains.ReadClusters(sight);
+        var named = await grains.ReadClusters(clusterScope);
         var clusters = new List<ClusterId>();
         foreach (var text in errors.ReadTexts("clusters", texts))
         {
-            var byId = ids.Union(before ?? []).Where(id => id.Value == text && sight.Sees(id));
+            var byId = ids.Union(before ?? []).Where(id => id.Value == text && clusterScope.Sees(id));
             var byName = named.Where(cluster => cluster.Name == text).Select(cluster => cluster.Id);
             var meant = byId.Union(byName).ToArray();
             clusters.AddRange(meant);
@@ -151,8 +152,8 @@ internal static partial class SpecFields
             return [];
         }
 
-        var sight = schedule.Clusters is [] ? Sight.All : new(schedule.Clusters.ToHashSet());
-        var topology = await grains.ReadTopology(sight);
+        var clusterScope = schedule.Clusters is [] ? ClusterScope.All : new(schedule.Clusters.ToHashSet());
+        var topology = await grains.ReadTopology(clusterScope);
         return [.. topology.Clusters.Select(cluster => new ClusterNodes(cluster.Name, [.. cluster.Nodes.Select(node => node.Name)]))];
     }
 

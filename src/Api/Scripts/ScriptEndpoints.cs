@@ -23,11 +23,11 @@ internal static class ScriptEndpoints
         scripts.MapGet("/{name}/content", Content).RequireAuthorization(Policies.Agent).WithName("GetScriptContent")
             .WithSummary("Get a script's bytes, for agents.")
             .Produces<string>(contentType: "text/x-shellscript").ProducesProblem(StatusCodes.Status404NotFound);
-        scripts.MapGet("/", List).Needs(Powers.View).WithName("ListScripts")
+        scripts.MapGet("/", List).Needs(Permissions.View).WithName("ListScripts")
             .WithSummary("List update scripts: the built-in ones, then those that administrators added.");
-        scripts.MapGet("/{id}", Get).Needs(Powers.View).WithName("GetScript")
+        scripts.MapGet("/{id}", Get).Needs(Permissions.View).WithName("GetScript")
             .WithSummary("Get one script with its hash, signature and text.");
-        scripts.MapPost("/{id}/validate", Validate).Needs(Powers.View).WithName("ValidateScript")
+        scripts.MapPost("/{id}/validate", Validate).Needs(Permissions.View).WithName("ValidateScript")
             .WithSummary("Validate a script: its hash, its signature and its shell syntax.").ThatChangesNothing();
         scripts.MapPost("/", Add).WithName("AddScript")
             .WithSummary("Add a custom script for a family, a distribution or one version of it. It runs only on hosts with custom_scripts: true.")

@@ -21,9 +21,9 @@ internal static class ServerEndpoints
     {
         routes.MapGet("/api/server", (IServer server, HeartbeatStatus heartbeat, IGrainFactory grains) =>
                 Get(server, heartbeat, grains, setUp))
-            .Needs(Powers.View).WithTags("Server").WithName("GetServer")
+            .Needs(Permissions.View).WithTags("Server").WithName("GetServer")
             .WithSummary("Get this server's version, addresses and settings, and the other servers of its installation.");
-        routes.MapDelete("/api/server/members/{name}", ForgetMember).NeedsEverywhere(Powers.Administer)
+        routes.MapDelete("/api/server/members/{name}", ForgetMember).NeedsEverywhere(Permissions.Administer)
             .WithTags("Server").WithName("ForgetServer").WithSummary("Stop expecting a server that is gone for good.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
     }

@@ -85,15 +85,15 @@ internal sealed record ApplicationListRequest
             return (null, problem);
         }
 
-        var clusters = (await grains.SeenClusters(who.Sight)).Where(id => asked.Cluster is null || id.Value == asked.Cluster);
+        var clusters = (await grains.SeenClusters(who.ClusterScope)).Where(id => asked.Cluster is null || id.Value == asked.Cluster);
         var machines = asked.AgentIds;
         if (asked.AgentId is { } id)
         {
             // The items of a VM with an agent inside are those of that agent's machine.
-            var found = await grains.Find(id, who.Sight);
+            var found = await grains.Find(id, who.ClusterScope);
             if (found is [{ Guest.Agent: { } inside }])
             {
-                found = await grains.Find(inside.Value, who.Sight);
+                found = await grains.Find(inside.Value, who.ClusterScope);
             }
 
             machines = [.. found.Select(target => target.Id).Where(machine => asked.AgentIds?.Contains(machine) is not false)];

@@ -13,7 +13,7 @@ internal static class UpdateEndpoints
 {
     public static void MapUpdates(this IEndpointRouteBuilder routes)
     {
-        var updates = routes.MapGroup("/api/updates").Needs(Powers.View).WithTags("Updates");
+        var updates = routes.MapGroup("/api/updates").Needs(Permissions.View).WithTags("Updates");
         updates.MapGet("/", List).WithName("ListUpdates")
             .WithSummary(
                 "List pending updates, machine by machine, security updates and the oldest first, 100 a page. The total is in "
@@ -22,7 +22,8 @@ internal static class UpdateEndpoints
         updates.MapGet("/packages", Packages).WithName("ListUpdatePackages")
             .WithSummary("List packages with pending updates and how many machines lack each, security updates first, 100 a page. The total is in X-Total-Count.")
             .Produces<IEnumerable<PendingPackage>>().ProducesValidationProblem();
-        routes.MapGroup("/api/applications").Needs(Powers.View).WithTags("Updates").MapGet("/", Applications).WithName("ListApplications")
+        routes.MapGroup("/api/applications").Needs(Permissions.View).WithTags("Updates").MapGet("/", Applications)
+            .WithName("ListApplications")
             .WithSummary("List images and applications with their states, by machine and name, 100 a page. The total is in X-Total-Count.")
             .Produces<IEnumerable<ApplicationRow>>().ProducesValidationProblem();
     }
@@ -55,7 +56,7 @@ internal static class UpdateEndpoints
     internal static Task<IResult> Packages(
         [AsParameters] UpdateListRequest request, HttpContext http, Requester who, IGrainFactory grains, UpdateNumbers numbers) =>
         Answer(request, http, who, grains, async query =>
-            await numbers.AddTo(await grains.GetGrain<IUpdatesGrain>(0).Packages(query), query, who.Sight));
+            await numbers.AddTo(await grains.GetGrain<IUpdatesGrain>(0).Packages(query), query, who.ClusterScope));
 
     private static async Task<IResult> Answer<T>(
         UpdateListRequest request, HttpContext http, Requester who, IGrainFactory grains, Func<PendingQuery, Task<PendingPage<T>>> list)

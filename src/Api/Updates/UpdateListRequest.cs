@@ -100,7 +100,7 @@ internal sealed record UpdateListRequest
         }
 
         if (cluster is not null && !ClusterId.TryParse(cluster, null, out _)
-            && (await grains.ReadClusters(who.Sight)).Where(known => known.Name == cluster).ToArray() is [var named])
+            && (await grains.ReadClusters(who.ClusterScope)).Where(known => known.Name == cluster).ToArray() is [var named])
         {
             cluster = named.Id.Value;
         }
@@ -110,12 +110,12 @@ internal sealed record UpdateListRequest
             new((page - 1) * perPage, perPage)
             {
                 AgentId = machine,
-                AgentIds = filter is null ? null : (await grains.List(selected, who.Sight)).Ids,
+                AgentIds = filter is null ? null : (await grains.List(selected, who.ClusterScope)).Ids,
                 Package = NullIfEmpty(Package),
                 Source = source,
                 Security = Security is "true",
                 Cluster = cluster,
-                Clusters = who.Sight.Clusters is { } seen ? [.. seen.Select(known => known.Value)] : null,
+                Clusters = who.ClusterScope.Clusters is { } seen ? [.. seen.Select(known => known.Value)] : null,
             },
             null);
     }

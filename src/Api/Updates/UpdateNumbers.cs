@@ -27,15 +27,15 @@ internal sealed partial class UpdateNumbers(IGrainFactory grains, TimeProvider c
         return UpdateFindings.Join(page.Items, await grains.ListHoles(machines, withoutFix: false), knowsExploited);
     });
 
-    public Task<PendingPage<PendingPackage>> AddTo(PendingPage<PendingPackage> page, PendingQuery query, Sight sight) =>
+    public Task<PendingPage<PendingPackage>> AddTo(PendingPage<PendingPackage> page, PendingQuery query, ClusterScope clusterScope) =>
         Try(page, async knowsExploited =>
         {
             if (query.Cluster is not null)
             {
-                sight = new((await grains.SeenClusters(sight)).Where(id => id.Value == query.Cluster).ToHashSet());
+                clusterScope = new((await grains.SeenClusters(clusterScope)).Where(id => id.Value == query.Cluster).ToHashSet());
             }
 
-            FindingGroup[] groups = [.. (await grains.SumHoles(sight)).SelectMany(cluster => cluster.Groups)];
+            FindingGroup[] groups = [.. (await grains.SumHoles(clusterScope)).SelectMany(cluster => cluster.Groups)];
             var only = query.AgentId is { } one ? [one] : query.AgentIds?.ToHashSet();
             if (UpdateFindings.Samples(page.Items, groups, only) is not [_, ..] samples)
             {

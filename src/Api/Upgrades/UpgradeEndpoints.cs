@@ -24,13 +24,13 @@ internal static class UpgradeEndpoints
 
     public static void MapUpgrades(this IEndpointRouteBuilder routes)
     {
-        var agents = routes.MapGroup("/api/agents").Needs(Powers.Administer).WithTags("Agents");
+        var agents = routes.MapGroup("/api/agents").Needs(Permissions.Administer).WithTags("Agents");
         agents.MapPost("/{id}/upgrade", One).WithName("UpgradeAgent")
             .WithSummary("Upgrade a host's agent to the server's version. The old one comes back unless the new one reports in a minute.");
         agents.MapPost("/upgrade", Many).WithName("UpgradeAgents")
             .WithSummary(
                 "Upgrade the outdated agents that a filter selects, 1,000 at most: node by node in each cluster, until one fails.");
-        routes.MapGet("/api/upgrades", List).Needs(Powers.View).WithTags("Agents").WithName("ListAgentUpgrades")
+        routes.MapGet("/api/upgrades", List).Needs(Permissions.View).WithTags("Agents").WithName("ListAgentUpgrades")
             .WithSummary("List upgrades of agents, the newest 1,000.");
     }
 
@@ -38,7 +38,7 @@ internal static class UpgradeEndpoints
     {
         var query = new OperationQuery(OperationKind.AgentUpgrade, 0, Most)
         {
-            Clusters = who.Sight.Clusters?.Select(id => id.Value).ToArray(),
+            Clusters = who.ClusterScope.Clusters?.Select(id => id.Value).ToArray(),
         };
         var page = await grains.GetGrain<IOperationsGrain>(0).List(query);
         return TypedResults.Ok(page.Operations.Select(one => OperationView.Of(one, output: null)));

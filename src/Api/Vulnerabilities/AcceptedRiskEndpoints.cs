@@ -18,12 +18,12 @@ internal static class AcceptedRiskEndpoints
     public static void MapAcceptedRisks(this IEndpointRouteBuilder routes)
     {
         var risks = routes.MapGroup(Path).WithTags("Vulnerabilities");
-        risks.MapGet("/", List).Needs(Powers.View).WithName("ListAcceptedRisks")
+        risks.MapGet("/", List).Needs(Permissions.View).WithName("ListAcceptedRisks")
             .WithSummary("List accepted risks, the next to end first. After them come those that ended in the last 30 days.");
-        risks.MapPost("/", Accept).Needs(Powers.Operate).WithName("AcceptRisk")
+        risks.MapPost("/", Accept).Needs(Permissions.Operate).WithName("AcceptRisk")
             .WithSummary("Accept the risk of a vulnerability on one machine or all. It replaces an earlier one for the same machines.")
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
-        risks.MapDelete("/{id}", End).Needs(Powers.Operate).WithName("EndAcceptedRisk")
+        risks.MapDelete("/{id}", End).Needs(Permissions.Operate).WithName("EndAcceptedRisk")
             .WithSummary("End an accepted risk. Its vulnerability counts again.").ProducesProblem(StatusCodes.Status404NotFound);
     }
 
@@ -40,7 +40,7 @@ internal static class AcceptedRiskEndpoints
         }
 
         var now = clock.GetUtcNow();
-        var shown = AcceptedRisks.Shown((await Advisories(grains).Book()).Accepted, who.Sight, now);
+        var shown = AcceptedRisks.Shown((await Advisories(grains).Book()).Accepted, who.ClusterScope, now);
         return TypedResults.Ok(shown.OrderBy(risk => risk.Until <= now).ThenBy(risk => (risk.Until - now).Duration()).ToArray());
     }
 
@@ -102,7 +102,7 @@ internal static class AcceptedRiskEndpoints
     internal static async Task<Results<NoContent, ProblemHttpResult>> End(
         string id, Requester who, IGrainFactory grains, TimeProvider clock, AuditNote note)
     {
-        var shown = AcceptedRisks.Shown((await Advisories(grains).Book()).Accepted, who.Sight, clock.GetUtcNow());
+        var shown = AcceptedRisks.Shown((await Advisories(grains).Book()).Accepted, who.ClusterScope, clock.GetUtcNow());
         if (shown.FirstOrDefault(risk => string.Equals(risk.Id, id, StringComparison.OrdinalIgnoreCase)) is not { } found)
         {
             return TypedResults.Problem(Problems.NotFound("accepted risk", id));

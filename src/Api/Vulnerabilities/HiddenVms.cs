@@ -13,18 +13,18 @@ internal static class HiddenVms
     public const string Reason = "It has an agent of its own, which your role may not see. Ask an administrator for that role.";
 
     /// <summary>Lists those of some clusters.</summary>
-    public static async Task<UnknownMachine[]> Of(ClusterId[] part, Sight sight, IGrainFactory grains)
+    public static async Task<UnknownMachine[]> Of(ClusterId[] part, ClusterScope clusterScope, IGrainFactory grains)
     {
         ClusterId[] clusters = [.. part.Where(id => !id.IsMachine)];
-        var related = clusters is [] || sight == Sight.All ? [] : await grains.Links().WithRelated(clusters);
-        var hidden = related.Where(id => id.IsMachine && !sight.Sees(id)).ToArray();
+        var related = clusters is [] || clusterScope == ClusterScope.All ? [] : await grains.Links().WithRelated(clusters);
+        var hidden = related.Where(id => id.IsMachine && !clusterScope.Sees(id)).ToArray();
         if (hidden is [])
         {
             return [];
         }
 
         var topology = await grains.ReadRelated(hidden);
-        var agents = topology.Standalone.Where(machine => !sight.Sees(machine.Id)).Select(machine => machine.Node.Agent).ToHashSet();
+        var agents = topology.Standalone.Where(machine => !clusterScope.Sees(machine.Id)).Select(machine => machine.Node.Agent).ToHashSet();
         var vms =
             from cluster in topology.Clusters
             where clusters.Contains(cluster.Id)

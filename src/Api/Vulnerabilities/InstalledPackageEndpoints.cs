@@ -20,7 +20,7 @@ internal static class InstalledPackageEndpoints
     private static readonly string[] Names = ["name", "below", "agent_id"];
 
     public static void MapInstalledPackages(this IEndpointRouteBuilder routes) =>
-        routes.MapGroup("/api/installed-packages").Needs(Powers.View).WithTags("Updates").MapGet("/", Find)
+        routes.MapGroup("/api/installed-packages").Needs(Permissions.View).WithTags("Updates").MapGet("/", Find)
             .WithName("FindInstalledPackages")
             .WithSummary("Find the machines that have a package, or list the packages of one. Machines that are not known are named.")
             .Produces<PackageAnswers>().ProducesValidationProblem();
@@ -42,8 +42,8 @@ internal static class InstalledPackageEndpoints
 
         if (!hasMachine)
         {
-            var part = await grains.SeenClusters(who.Sight);
-            var hidden = new PackageAnswers([], await HiddenVms.Of(part, who.Sight, grains));
+            var part = await grains.SeenClusters(who.ClusterScope);
+            var hidden = new PackageAnswers([], await HiddenVms.Of(part, who.ClusterScope, grains));
             return TypedResults.Ok(PackageQuestions.Merge([await Search(grains, query, part), hidden]));
         }
 
@@ -71,7 +71,7 @@ internal static class InstalledPackageEndpoints
         { Guest.Template: true } => "It is a template, and templates are not checked. Check a guest that was made from it.",
         { Guest.ReplacedBy: { } copy } => $"It was restored as guest {copy}. Ask for that one.",
         { Guest.Agent: not null } => "The agent inside it is not known now. Try again in a moment.",
-        _ when !who.Sight.Sees(machine.Cluster) => HiddenVms.Reason,
+        _ when !who.ClusterScope.Sees(machine.Cluster) => HiddenVms.Reason,
         _ => null,
     };
 

@@ -28,7 +28,7 @@ internal static class TaskTexts
         { Status: OperationStatus.Pending } => "waiting",
         { IsTimedOutReboot: true } => "timeout",
         { Status: not OperationStatus.Succeeded } => task.Status.ToString().ToLowerInvariant(),
-        { Work: WorkKind.Restart } => "completed",
+        { Work: WorkKind.Reboot } => "completed",
         _ when UpgradeTask.Of(task) is { Work: not WorkKind.ReleaseUpgrade, Blockers: > 0 } => TaskView.Blocked,
         _ when task.Rehearsal?.IsPartial() is true => TaskView.PartlyTried,
         _ => "succeeded",

@@ -146,7 +146,7 @@ public sealed record PatchView : PatchOptions
     public string? Batch { get; init; }
 
     /// <summary>The persistent package exceptions that held; empty when none did.</summary>
-    public IReadOnlyList<PackageExceptionApplied> Exceptions { get; init; } = [];
+    public IReadOnlyList<AppliedHold> Exceptions { get; init; } = [];
 
     /// <summary>What it waits for before it starts; null when it waits for nothing but its turn.</summary>
     public string? WaitingFor { get; init; }

@@ -30,7 +30,7 @@ public sealed record AftercareView(
         AftercareView view = new("none", null, null, null, [], null);
         if (ledger.Watch is { } watch)
         {
-            view = new(watch.IsWorse ? "worse" : "watched", watch.Update.Value, watch.Since, watch.LookAt, watch.Probes, watch.Problem);
+            view = new(watch.IsUnhealthy ? "worse" : "watched", watch.Update.Value, watch.Since, watch.LookAt, watch.Probes, watch.Problem);
         }
 
         return view with

@@ -42,7 +42,7 @@ internal sealed class CampaignDisplay
         // Without the server, "you may restart" may not be true any more.
         if (campaign?.Value.HeldHost is { } held && trouble is null)
         {
-            rows.Add(new Text(Safe.Line(held.Text), new Style(held.State is HeldHost.DoNotRestart ? Color.Red : Color.Yellow)));
+            rows.Add(new Text(Safe.Line(held.Text), new Style(held.State is HeldHost.DoNotReboot ? Color.Red : Color.Yellow)));
             rows.Add(new Text(Safe.Line(held.NextCommand(campaign.Value.Cluster.Value))));
         }
 

@@ -97,7 +97,7 @@ internal sealed class PlanView
         AddGuestUpdates(answer);
         if (node.Forecast is { } forecast)
         {
-            var isExpected = forecast.Restart.Outlook is RestartOutlook.Expected;
+            var isExpected = forecast.Restart.Outlook is RebootOutlook.Expected;
             var then = isExpected || forecast.Downtime is null ? string.Empty : "If it reboots: ";
             Add(3, $"{forecast.Restart.Text}. {then}{forecast.Downtime}");
             AddDowntimes(forecast.Guests ?? [], node.Guests ?? []);
@@ -163,7 +163,7 @@ internal sealed class PlanView
 
         GuestMove? MoveOf(GuestDowntime guest) => moves.FirstOrDefault(move => move.Vmid == guest.Vmid);
 
-        string Words(GuestDowntime guest) => guest.Kind is DowntimeKind.WholeRestart ? $"{guest.Text} {MoveOf(guest)?.Reason}" : guest.Text;
+        string Words(GuestDowntime guest) => guest.Kind is DowntimeKind.WholeReboot ? $"{guest.Text} {MoveOf(guest)?.Reason}" : guest.Text;
 
         string Named(GuestDowntime guest) => MoveOf(guest)?.Target is { } target ? $"{guest.Name} (to {target})" : guest.Name;
     }

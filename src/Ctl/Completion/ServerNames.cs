@@ -35,7 +35,7 @@ internal static class ServerNames
         Ask<ClusterOverview>(context, "api/clusters", cluster => [cluster.Text(row => row.Name)]);
 
     public static IEnumerable<CompletionItem> HeldPackages(CompletionContext context) =>
-        Ask<ExceptionView>(context, "api/packages/exceptions", hold => hold.Texts(row => row.PackageNames));
+        Ask<HoldView>(context, "api/packages/exceptions", hold => hold.Texts(row => row.PackageNames));
 
     public static IEnumerable<CompletionItem> Packages(CompletionContext context) =>
         Ask<PendingPackage>(context, "api/updates/packages?per_page=1000", update => [update.Text(row => row.Package)]);

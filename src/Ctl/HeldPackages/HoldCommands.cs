@@ -21,7 +21,7 @@ internal static class HoldCommands
     public static async Task ReleaseUpgradeHolds(NannyServer server, IReadOnlyList<Machine> machines, CancellationToken cancellation)
     {
         var names = machines.ToDictionary(machine => machine.Id, machine => machine.Name);
-        foreach (var hold in await server.List<ExceptionView>(Path, cancellation))
+        foreach (var hold in await server.List<HoldView>(Path, cancellation))
         {
             if (hold.Value.OfRollback && Names(hold).Contains(ReleaseStep.Item) && names.TryGetValue(hold.Value.AgentId, out var name))
             {
@@ -71,14 +71,14 @@ internal static class HoldCommands
             await KnownNames.WarnOfPackages(server, [.. names.Select(SourcePatterns.Read)], machines, cancellation);
             return await Several.Do(machines, machine => machine.Name, async machine =>
             {
-                var request = new Body<ExceptionRequest>([])
+                var request = new Body<HoldRequest>([])
                 {
                     [body => body.AgentId] = machine.Id,
                     [body => body.PackageNames] = Body.List(names),
                     [body => body.Reason] = parsed.GetValue(reason),
                     [body => body.ExpiresAt] = end is null ? null : Times.ForServer(end.At),
                 };
-                var hold = await server.Post<ExceptionView>(Path, request, cancellation);
+                var hold = await server.Post<HoldView>(Path, request, cancellation);
                 var held = string.Join(", ", Names(hold));
                 return $"{held} held on {machine.Name}{(end is null ? string.Empty : $" until {end.InWords()}")}.";
             });
@@ -130,7 +130,7 @@ internal static class HoldCommands
         return command;
     }
 
-    private static Task TakeOut(NannyServer server, Answer<ExceptionView> hold, string[] names, CancellationToken cancellation)
+    private static Task TakeOut(NannyServer server, Answer<HoldView> hold, string[] names, CancellationToken cancellation)
     {
         var path = $"{Path}/{hold.Value.Id}";
         var rest = Names(hold).Except(names).ToArray();
@@ -139,15 +139,15 @@ internal static class HoldCommands
             return server.Do(HttpMethod.Delete, path, null, cancellation);
         }
 
-        var change = new Body<ExceptionRequest>([]) { [body => body.PackageNames] = Body.List(rest) };
-        return server.Patch<ExceptionView>(path, change, cancellation);
+        var change = new Body<HoldRequest>([]) { [body => body.PackageNames] = Body.List(rest) };
+        return server.Patch<HoldView>(path, change, cancellation);
     }
 
     private static async Task<int> List(NannyServer server, ParseResult parsed, MachineOptions where, CancellationToken cancellation)
     {
         var held = await Held(server, parsed, where, cancellation);
         var names = held.ToDictionary(hold => hold.Row, hold => hold.Machine);
-        Column<ExceptionView>[] columns =
+        Column<HoldView>[] columns =
         [
             new("machine") { Value = row => names[row] },
             new("packages", row => row.PackageNames) { Lines = 4 },
@@ -160,7 +160,7 @@ internal static class HoldCommands
     }
 
     /// <summary>What holds now, with the machines' names.</summary>
-    private static async Task<IReadOnlyList<(Answer<ExceptionView> Row, string Machine)>> Held(
+    private static async Task<IReadOnlyList<(Answer<HoldView> Row, string Machine)>> Held(
         NannyServer server, ParseResult parsed, MachineOptions where, CancellationToken cancellation)
     {
         var machines = where.IsGiven(parsed)
@@ -174,14 +174,14 @@ internal static class HoldCommands
 
         return
         [
-            .. (await server.List<ExceptionView>(Path, cancellation)).Where(row => !row.Value.Expired)
+            .. (await server.List<HoldView>(Path, cancellation)).Where(row => !row.Value.Expired)
                 .Select(row => (Row: row, Id: row.Value.AgentId))
                 .Where(hold => !where.IsGiven(parsed) || names.ContainsKey(hold.Id))
                 .Select(hold => (hold.Row, names.GetValueOrDefault(hold.Id, hold.Id))),
         ];
     }
 
-    private static string EndOf(ExceptionView hold) => hold.ExpiresAt is { } end ? Times.End(end) : "no end date";
+    private static string EndOf(HoldView hold) => hold.ExpiresAt is { } end ? Times.End(end) : "no end date";
 
-    private static IReadOnlyList<string> Names(Answer<ExceptionView> hold) => hold.Value.PackageNames;
+    private static IReadOnlyList<string> Names(Answer<HoldView> hold) => hold.Value.PackageNames;
 }

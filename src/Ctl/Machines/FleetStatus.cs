@@ -107,7 +107,7 @@ internal sealed record FleetStatus(
             ReleaseEnded = Having(facets => facets.Release, FacetCode.ReleaseEnded),
             ApplicationsOld =
             [
-                .. Having(facets => facets.Applications, FacetCode.Worse),
+                .. Having(facets => facets.Applications, FacetCode.Unhealthy),
                 .. Having(facets => facets.Applications, FacetCode.Pending),
             ],
             ApplicationsUnknown = [.. notFine.Where(HasUnknownApplications).Select(machine => machine.Name)],

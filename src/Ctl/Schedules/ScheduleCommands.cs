@@ -123,9 +123,9 @@ internal static class ScheduleCommands
             "never", [nameof(ScheduleSpec.Options), nameof(PatchRequest.Protection), nameof(Protection.Rollback)]);
         fields.Flag("--outdated-libraries",
             "With the action reboot: also machines with outdated libraries, and each only if all its services will come back.",
-            true, nameof(ScheduleSpec.Options), OldCodeRestarts.Option).Aliases.Add("--old-code");
+            true, nameof(ScheduleSpec.Options), OldCodeReboots.Option).Aliases.Add("--old-code");
         fields.Flag("--reboot-server", "With --outdated-libraries: also reboot the guest that the server runs in, after all others.",
-            true, nameof(ScheduleSpec.Options), OldCodeRestarts.ServerOption);
+            true, nameof(ScheduleSpec.Options), OldCodeReboots.ServerOption);
         fields.List("--exclude", "A package or pattern to skip; may be repeated.",
             "PACKAGE", nameof(ScheduleSpec.Options), nameof(PatchRequest.Exclusions));
         fields.Flag("--disable", "Switch it off.", false, nameof(ScheduleSpec.Enabled));

@@ -43,7 +43,7 @@ internal static class PatchCommands
         new("restart_needed")
         {
             Value = row => new TaskSeen(row).Patch.RebootRequired,
-            Words = row => RestartWords(new(row)),
+            Words = row => RebootWords(new(row)),
             Title = "restart",
             Rank = 2,
         },
@@ -259,7 +259,7 @@ internal static class PatchCommands
         _ => $"{task.SecurityUpdates}, {task.UnknownUpdates} not known",
     };
 
-    private static string RestartWords(TaskSeen task) => task.Patch.RebootRequired switch
+    private static string RebootWords(TaskSeen task) => task.Patch.RebootRequired switch
     {
         true => "yes",
         _ when task.RunsOldCode => "services",

@@ -204,11 +204,11 @@ internal static class ReleaseCommands
             screen.Say($"{plan.Name}: {await LastRehearsal(call, plan)}");
         }
 
-        var ifWorse = isKept
+        var ifUnhealthy = isKept
             ? "it is not rolled back. It is marked as unhealthy until you repair it or accept its state"
             : "it is rolled back as its protection says";
         screen.Say("A snapshot or backup is made first, and kept for at least 14 days. Services are interrupted during the upgrade. "
-            + $"Then the container is stopped and started. If it is unhealthy afterwards, {ifWorse}.");
+            + $"Then the container is stopped and started. If it is unhealthy afterwards, {ifUnhealthy}.");
     }
 
     private static async Task<string> LastRehearsal(Invocation call, TaskSeen plan)

@@ -22,16 +22,16 @@ internal sealed partial class FixCommands(IReadOnlyList<Answer<GuestRow>> fleet)
     public string Install(IReadOnlyCollection<MachineName> machines, IEnumerable<string> packages)
     {
         var only = string.Join(' ', packages.Distinct().Select(package => $"--only {Word(package)}"));
-        return $"nannyctl install {Named(machines)} {only}{AddRestarts(machines)}";
+        return $"nannyctl install {Named(machines)} {only}{AddReboots(machines)}";
     }
 
     /// <summary>The command that installs all updates.</summary>
-    public string InstallAll(IReadOnlyCollection<MachineName> machines) => $"nannyctl install {Named(machines)}{AddRestarts(machines)}";
+    public string InstallAll(IReadOnlyCollection<MachineName> machines) => $"nannyctl install {Named(machines)}{AddReboots(machines)}";
 
     /// <summary>The command that restarts machines.</summary>
     public string Restart(IEnumerable<MachineName> machines) => $"nannyctl reboot {Named(machines)}";
 
-    private static string? AddRestarts(IEnumerable<MachineName> machines) =>
+    private static string? AddReboots(IEnumerable<MachineName> machines) =>
         machines.All(machine => machine.IsHost) ? null : " --restart-services";
 
     private static string Word(string text) =>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using System.Diagnostics.CodeAnalysis;
 using NannyOrleans.Protocol.Ids;
 
@@ -33,14 +34,15 @@ public sealed record Grant(Role Role, ClusterId? Cluster = null)
     private static readonly string[] Names = [.. Enum.GetNames<Role>().Select(name => name.ToLowerInvariant())];
 
     /// <summary>What the role allows.</summary>
-    public Powers Powers => Role switch
+    [JsonPropertyName("powers")]
+    public Permissions Permissions => Role switch
     {
-        Role.Viewer => Powers.View,
-        Role.Operator => Powers.View | Powers.Operate,
-        Role.Approver => Powers.View | Powers.Approve,
-        Role.Supervisor => Powers.View | Powers.Operate | Powers.Force,
-        Role.Administrator => Powers.All,
-        _ => Powers.None,
+        Role.Viewer => Permissions.View,
+        Role.Operator => Permissions.View | Permissions.Operate,
+        Role.Approver => Permissions.View | Permissions.Approve,
+        Role.Supervisor => Permissions.View | Permissions.Operate | Permissions.Force,
+        Role.Administrator => Permissions.All,
+        _ => Permissions.None,
     };
 
     /// <summary>Reads what <see cref="ToString"/> writes. What can't be read grants nothing.</summary>

@@ -119,7 +119,7 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
 
     /// <summary>True when a machine may be down, so that its notification does not wait for a report.</summary>
     [JsonIgnore]
-    public bool IsOutage => JobCode.IsDown(Code) || Code is JobCode.WorseAfterRestart or "rollback-failed"
+    public bool IsOutage => JobCode.IsDown(Code) || Code is JobCode.UnhealthyAfterReboot or "rollback-failed"
         or "revert-failed" or "service-failed" or "unhealthy" or "command-after-failed"
         || StillFails // earlier releases stored this outage with the code of its rollback
         || (Kind is "task-failed" && Code is JobCode.Timeout or JobCode.CommandFailed or "interrupted");

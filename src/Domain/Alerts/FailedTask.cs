@@ -55,21 +55,21 @@ public sealed record FailedTask(
 
         // A run lists it as skipped, and the next run tries again. A rolling update tries again too, or halts with its own alert.
         var isTriedAgain = ended is { Origin: OperationOrigin.Schedule } or { Origin: OperationOrigin.Campaign, IsOfHost: true };
-        if (ended.Work is WorkKind.Restart && isTriedAgain && RunWork.IsUntried(ended))
+        if (ended.Work is WorkKind.Reboot && isTriedAgain && RunWork.IsUntried(ended))
         {
             return null;
         }
 
         // Such a machine is marked as worse, which has its own alert.
-        var isWorse = failure.Code is JobCode.WorseAfterRestart
+        var isUnhealthy = failure.Code is JobCode.UnhealthyAfterReboot
             || ended is { Work: WorkKind.ServiceRestart, Evidence.Failed: [_, ..] };
-        if (isWorse && ended.Evidence is { InDoubt: false })
+        if (isUnhealthy && ended.Evidence is { InDoubt: false })
         {
             return null;
         }
 
         // So is one whose service does not start after a protected update.
-        if (isInstallation && failure.Code is JobCode.ServiceFailed && ended.Evidence?.LeavesWorse() is true)
+        if (isInstallation && failure.Code is JobCode.ServiceFailed && ended.Evidence?.LeavesUnhealthy() is true)
         {
             return null;
         }

@@ -30,7 +30,7 @@ public sealed partial class FleetAlerts
     public IEnumerable<Alert> OfUpdatesAndVerdicts(
         IReadOnlyList<OpenUpdates> updates, ScheduledCures cures, IReadOnlyList<Alert> open, DateTimeOffset now)
     {
-        var finder = BesideWorse(open);
+        var finder = BesideUnhealthy(open);
         var found = finder.OfUnscheduled(updates, cures, open, now);
         if (!cures.HasFreezes)
         {
@@ -46,9 +46,9 @@ public sealed partial class FleetAlerts
     }
 
     // The alert of a machine that is worse also stands for its failed check and its old code: nothing is done there before its repair.
-    private FleetAlerts BesideWorse(IReadOnlyList<Alert> open)
+    private FleetAlerts BesideUnhealthy(IReadOnlyList<Alert> open)
     {
-        var worse = OfWorse().Select(alert => alert.Machine).ToHashSet();
+        var worse = OfUnhealthy().Select(alert => alert.Machine).ToHashSet();
         if (worse.Count is 0)
         {
             return this;
@@ -103,7 +103,7 @@ public sealed partial class FleetAlerts
         {
             var found = VerdictAlerts.OfOldCode([machine]);
             var alert = Of(found.Kind, found.Level, found.Text, found.Text);
-            return toldOf.Contains(machine.Id) || (cures.WillRestart(machine) && !IsInOpenAlert(machine.Id, alert));
+            return toldOf.Contains(machine.Id) || (cures.WillReboot(machine) && !IsInOpenAlert(machine.Id, alert));
         }
 
         // An alert that does not list its machines may be about any.

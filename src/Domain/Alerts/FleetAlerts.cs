@@ -25,7 +25,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
 {
     // Agents reconnect after a restart of the server, and a host is back from its own.
     private const int SilentMinutes = 5;
-    private const int RestartingMinutes = 60;
+    private const int RebootingMinutes = 60;
     private const int UncheckedMinutes = 6 * 60;
 
     // A registry that is silent gets a second try first.
@@ -85,7 +85,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
 
             var isUrgent = problem is { Level: AlertLevel.Error, Code: "quorum" or "ha-service" or "ceph" or "storage-health" }
                 || problem.Code is NumberClaims.Code;
-            var usualMinutes = isRestarting ? RestartingMinutes : SilentMinutes;
+            var usualMinutes = isRestarting ? RebootingMinutes : SilentMinutes;
             var alert = On(problem.Node, Of(problem.Code, problem.Level, $"{problem.Node}/{problem.About}", problem.Text));
             var isSameOutage = hasOfflineNode && QuietAlerts.FollowsFromOfflineNode(problem);
             alerts.Add(alert with { AfterMinutes = isUrgent ? 0 : usualMinutes, Quiet = isSameOutage ? QuietReason.SameOutage : null });
@@ -106,7 +106,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     {
         AlertKind.PatchFailed when !Machines.ContainsKey(alert.Machine!) => IsPartial,
         AlertKind.PatchFailed when Machines[alert.Machine!].IsIgnored => false,
-        AlertKind.PatchFailed when JobCode.IsUnhealthy(alert.Code) => IsStillWorse(alert),
+        AlertKind.PatchFailed when JobCode.IsUnhealthy(alert.Code) => IsStillUnhealthy(alert),
         AlertKind.PatchFailed => !IsWellAgain(alert),
         "overdue" or "unchecked" when IsPartial => true,
         NumberClaims.Code => IsPartial,
@@ -229,7 +229,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     }
 
     /// <summary>The machines that an update has made worse. Each has the key of that update's failure, so it is one alert.</summary>
-    public IEnumerable<Alert> OfWorse()
+    public IEnumerable<Alert> OfUnhealthy()
     {
         foreach (var (machine, updates) in Ledgers.Where(ledger => Machines.GetValueOrDefault(ledger.Key) is { IsIgnored: false }))
         {
@@ -370,7 +370,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     /// <summary>Warns the person who works on an emptied host that they must not restart it now; null while they may.</summary>
     public Alert? OfHeldHost(CampaignState campaign)
     {
-        if (HeldHost.Of(campaign) is not { State: HeldHost.DoNotRestart } held)
+        if (HeldHost.Of(campaign) is not { State: HeldHost.DoNotReboot } held)
         {
             return null;
         }
@@ -382,7 +382,7 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
 
     private bool IsReportedDown(string machine) => Machines.GetValueOrDefault(machine) is { IsIgnored: false }
         && !Muted.Any(alert => alert.Machine == machine && JobCode.IsDown(alert.Code))
-        && Ledgers.GetValueOrDefault(machine)?.All.Any(summary => summary.Watch is { IsWorse: true, IsStillServing: false }) is true;
+        && Ledgers.GetValueOrDefault(machine)?.All.Any(summary => summary.Watch is { IsUnhealthy: true, IsStillServing: false }) is true;
 
     // Of guests that depend on each other, none is the cause, so each keeps its own notification.
     private bool HasDownProvider(string machine) => FindGuest(machine) is { } guest && Graph.WalkProviders(guest.Vmid)
@@ -418,10 +418,10 @@ public sealed partial class FleetAlerts(ClusterView cluster, Roster roster, Aler
     }
 
     // The failure may be known before the cluster's copy of the ledger has it.
-    private bool IsStillWorse(Alert failure)
+    private bool IsStillUnhealthy(Alert failure)
     {
         var known = Ledgers.GetValueOrDefault(failure.Machine!)?.Of(failure.Source ?? SourceName.Packages);
-        if (known?.Watch is { IsWorse: true })
+        if (known?.Watch is { IsUnhealthy: true })
         {
             return true;
         }

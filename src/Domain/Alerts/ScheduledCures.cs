@@ -15,7 +15,7 @@ public sealed class ScheduledCures(
     ScheduleBook book, IReadOnlyList<FleetMember> members, IReadOnlyDictionary<JobId, ScheduleRun> lastRuns, DateTimeOffset now)
 {
     // A job that has stood in the way so often is unlikely to end.
-    private const int RestartWindows = 3;
+    private const int RebootWindows = 3;
 
     // A nightly schedule has fewer in the longest freeze that raises no alert.
     private const int MostWindows = 200;
@@ -53,7 +53,7 @@ public sealed class ScheduledCures(
     }
 
     /// <summary>True for a machine with old code that a schedule is going to restart.</summary>
-    public bool WillRestart(RosterMachine machine)
+    public bool WillReboot(RosterMachine machine)
     {
         if (machine.NotRestartedSince is not { } since)
         {
@@ -61,13 +61,13 @@ public sealed class ScheduledCures(
         }
 
         return Working.Any(schedule => schedule.Restarts(machine.Facets?.Restart) && Chooses(schedule, machine.Id)
-            && HasWindowLeft(schedule, machine.Id, since, schedule.RestartsOldCode ? RestartWindows : 1)
-            && (LastTry(schedule, machine) is not { Status: not TargetStatus.Succeeded } tried || OldCodeRestarts.IsPostponed(tried)));
+            && HasWindowLeft(schedule, machine.Id, since, schedule.RebootsOldCode ? RebootWindows : 1)
+            && (LastTry(schedule, machine) is not { Status: not TargetStatus.Succeeded } tried || OldCodeReboots.IsPostponed(tried)));
     }
 
     /// <summary>Says what only a person can do for a machine with old code, as a restart has found it there; null for nothing.</summary>
     public string? LeftToPerson(RosterMachine machine) => Working.Select(schedule => LastTry(schedule, machine)?.Reason)
-        .FirstOrDefault(reason => reason?.Code is JobCode.RestartNeedsPerson)?.Message;
+        .FirstOrDefault(reason => reason?.Code is JobCode.RebootNeedsPerson)?.Message;
 
     private bool Chooses(Schedule schedule, string machine)
     {

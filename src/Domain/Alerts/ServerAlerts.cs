@@ -159,9 +159,9 @@ public static class ServerAlerts
 
         // A machine that such a schedule can't restart has an alert of its own, when the time for that has come.
         if (run is { Reason: null, Succeeded: 0 } && !isToldByFailures
-            && (isOnce || (run.Total > run.Postponed && !schedule.RestartsOldCode)))
+            && (isOnce || (run.Total > run.Postponed && !schedule.RebootsOldCode)))
         {
-            var cause = ScheduleSight.Of(run.Cause)?.Message;
+            var cause = ScopedSchedules.Of(run.Cause)?.Message;
             return OfRun("schedule-missed", AlertLevel.Warning, $"succeeded on no machine: {run.Text}. {cause}".TrimEnd('.', ' '));
         }
 

@@ -92,7 +92,7 @@ public static class BatchMachine
             Id = operation.Id,
             Alone = operation,
             Order = order,
-            Restart = operation.Work is WorkKind.Restart ? operation.Reason ?? string.Empty : null,
+            Restart = operation.Work is WorkKind.Reboot ? operation.Reason ?? string.Empty : null,
             CreatedAt = operation.CreatedAt,
             TakesTurns = true,
             Targets = [new(operation.Id, operation.Target, operation.Cluster, operation.Vmid, node, BatchStep.Waiting, null) { Groups = groups }],
@@ -114,7 +114,7 @@ public static class BatchMachine
     }
 
     /// <summary>The order that a restart was asked for with.</summary>
-    public static PatchOrder OrderOf(OutboxEntry restart) => new(WorkKind.Restart, restart.Operation.RequestedBy)
+    public static PatchOrder OrderOf(OutboxEntry restart) => new(WorkKind.Reboot, restart.Operation.RequestedBy)
     {
         TimeoutSeconds = restart.Job.TimeoutSeconds,
         WaitSeconds = (restart.Job as RebootGuest)?.WaitSeconds ?? PatchOrder.UsualWaitSeconds,
@@ -129,7 +129,7 @@ public static class BatchMachine
             return target.Refusal;
         }
 
-        if (order.Origin is OperationOrigin.Schedule && found.RefuseByPolicy(WorkKind.Restart, order.Origin) is { } byPolicy)
+        if (order.Origin is OperationOrigin.Schedule && found.RefuseByPolicy(WorkKind.Reboot, order.Origin) is { } byPolicy)
         {
             return byPolicy;
         }

@@ -65,7 +65,7 @@ public sealed record BatchState
 
     /// <summary>What is done to each target; null before it was started. Data format 3 tells a restart by its reason alone.</summary>
     [JsonIgnore]
-    public WorkKind? Work => Restart is null ? Order?.Work : WorkKind.Restart;
+    public WorkKind? Work => Restart is null ? Order?.Work : WorkKind.Reboot;
 
     /// <summary>True when its machines may have several targets, one for each source: see <see cref="BatchSources"/>.</summary>
     [JsonIgnore]

@@ -67,7 +67,7 @@ public static class RunCheckJobs
     /// <summary>Prepares the check that records how a guest is before the run.</summary>
     public static Outcome<OutboxEntry> PrepareBefore(BatchState batch, ConnectedGuest guest, ProtectionOrder order, DateTimeOffset now)
     {
-        var look = new LaterLook([], IsWorse: false) { IsBeforeRestart = true };
+        var look = new LaterLook([], IsUnhealthy: false) { IsBeforeRestart = true };
         var prepared = Prepare(batch, IdBefore(batch, guest), guest.Target, order with { Look = look }, now);
         if (prepared.Value is not { } entry)
         {
@@ -96,7 +96,7 @@ public static class RunCheckJobs
         // A list that is cut short would have services restarted that must not be.
         var mayRepair = batch.Checks!.Repairable.Contains(guest.Guest.Id) && neverRestarted.Count <= ServiceRestart.MaxNever
             && (batch.ChecksDependents || now < batch.Order!.StartBy);
-        var look = new LaterLook([], IsWorse: false) { IsAfterRun = true, Repair = mayRepair ? new(neverRestarted) : null };
+        var look = new LaterLook([], IsUnhealthy: false) { IsAfterRun = true, Repair = mayRepair ? new(neverRestarted) : null };
         var prepared = Prepare(batch, IdAfter(batch, guest), guest.Target, order with { Look = look }, now);
         if (prepared.Value is not { } entry)
         {

@@ -40,7 +40,7 @@ public static partial class AcceptedWarnings
         order.AcceptWarnings?.Contains(name, StringComparer.OrdinalIgnoreCase) is true;
 
     /// <summary>The sentence that says how warnings are accepted; empty for a single restart, which is forced instead.</summary>
-    internal static string HowToAccept(this CampaignOrder order, IEnumerable<string> names) => order == RestartGates.Order
+    internal static string HowToAccept(this CampaignOrder order, IEnumerable<string> names) => order == RebootGates.Order
         ? string.Empty
         : $"To go on anyway, start a rolling update with accept_warnings: {string.Join(", ", names.Distinct())}.";
 

@@ -24,7 +24,7 @@ internal static class BootGates
         OfPartitions(order, seen, BootPartitions.KernelBytes);
 
     /// <summary>Before a restart.</summary>
-    public static IEnumerable<GateResult> BeforeRestart(CampaignOrder order, NodePicture? seen, ClusterPicture picture) =>
+    public static IEnumerable<GateResult> BeforeReboot(CampaignOrder order, NodePicture? seen, ClusterPicture picture) =>
         [.. OfPools(order, seen), .. OfPartitions(order, seen, FullBelowBytes), .. OfKernel(order, seen, picture)];
 
     /// <summary>True when a storage is on a pool that is not online. It does not name its pool, so all such must be accepted.</summary>
@@ -89,7 +89,7 @@ internal static class BootGates
 
     private static BootProblem? FindBootProblem(CampaignOrder order, NodePicture seen, ClusterPicture picture)
     {
-        var skipped = new PackageExceptionApplied(string.Empty, [.. order.Exclusions.Where(name => name is KernelHolds.NewSeries)], null);
+        var skipped = new AppliedHold(string.Empty, [.. order.Exclusions.Where(name => name is KernelHolds.NewSeries)], null);
 
         // The agent moves our own pin to a newer kernel when it reboots.
         return seen.Boot is { } boot ? Find(boot) ?? Find(boot with { Kernel = seen.KernelNewest }) : null;

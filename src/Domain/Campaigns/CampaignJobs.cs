@@ -42,7 +42,7 @@ public static class CampaignJobs
             new()
             {
                 Id = work.Job,
-                Work = work.Kind is NodeWork.Reboot ? WorkKind.Restart : WorkKind.CampaignStep,
+                Work = work.Kind is NodeWork.Reboot ? WorkKind.Reboot : WorkKind.CampaignStep,
                 Cluster = cluster,
                 Vmid = job.Target,
                 Type = job.Target is null ? null : guest?.Type ?? move?.Type ?? GuestType.Lxc,
@@ -101,7 +101,7 @@ public static class CampaignJobs
         _ when operation is { Evidence.FailedKernel: not null, Failure.Code: JobCode.Reverted } => new(true, operation.Failure.Message),
 
         // The reboot itself is done. What follows from the checks is decided when the node has reported.
-        _ when operation is { Work: WorkKind.Restart, Failure: { Code: JobCode.WorseAfterRestart } worse } => new(true, worse.Message)
+        _ when operation is { Work: WorkKind.Reboot, Failure: { Code: JobCode.UnhealthyAfterReboot } worse } => new(true, worse.Message)
         {
             HasFailedChecks = true,
             NeedsPassphrase = HarmHalts.NeedsPassphrase(operation.Evidence?.StillFailing),
@@ -113,7 +113,7 @@ public static class CampaignJobs
             + (operation.Failure?.Message ?? "no reason is known"))
         {
             NeverRan = operation.Failure?.Code is JobCode.NeverRan or JobCode.TooLate || IsUnbegunReboot(operation)
-                || (operation.Failure?.Code is RestartGates.NotReady && !isOnWayHome),
+                || (operation.Failure?.Code is RebootGates.NotReady && !isOnWayHome),
             TooLate = operation.Failure?.Code is JobCode.TooLate,
             ChangedNothing = (operation.Kind is OperationKind.Patch && ComesBeforeInstalling(operation.Failure?.Code))
                 || HasRunNoCommand(operation) || operation.Failure?.Code is JobCode.Reverted,
@@ -161,7 +161,7 @@ public static class CampaignJobs
 
     // The node is up, and its guests are away for nothing. Of one that was given up nobody knows.
     private static bool IsUnbegunReboot(OperationRecord operation) =>
-        operation is { Work: WorkKind.Restart, Status: OperationStatus.Failed, StartedAt: null, Failure.Code: not JobCode.Timeout }
+        operation is { Work: WorkKind.Reboot, Status: OperationStatus.Failed, StartedAt: null, Failure.Code: not JobCode.Timeout }
         && operation.Failure.Code is not (JobCode.WrongKernel or JobCode.NoFallback);
 
     private static (Job Job, string Says) Removal(CampaignWork work, CampaignOrder order, ClusterPicture picture, int seconds)

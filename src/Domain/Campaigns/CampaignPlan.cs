@@ -156,10 +156,10 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
 
     private static bool IsSure(CampaignOrder order, NodePlan node, GateResult gate) =>
         order.Reboot is RebootPolicy.Always || order.ByHand || order.RemoveKernel is not null || gate.Name is CephGates.ReleaseGate
-            || (order.Reboot is RebootPolicy.IfNeeded && node.RebootRequired is true && StopsEachRestart(node, gate));
+            || (order.Reboot is RebootPolicy.IfNeeded && node.RebootRequired is true && StopsEachReboot(node, gate));
 
     // A node that needs only the restart of Ceph's daemons is not emptied, unless its update brings more.
-    private static bool StopsEachRestart(NodePlan node, GateResult gate) =>
+    private static bool StopsEachReboot(NodePlan node, GateResult gate) =>
         gate.Name is CephGates.Gate || (gate.Name is Campaigns.Gates.HaPinned && !node.NeedsOnlyCeph);
 
     // The canary first. Then those with the fewest running guests; last the one that leads HA, and after it the one this server runs on, so
@@ -230,7 +230,7 @@ public sealed record NodePlan(
         var beforeTakeDown = takeDown ? Campaigns.Gates.BeforeTakeDown(campaign, node, picture, count, now) : [];
         if (!takeDown && order.MayStopCeph())
         {
-            beforeTakeDown = [CephGates.BeforeRestart(order, seen, picture, now)];
+            beforeTakeDown = [CephGates.BeforeReboot(order, seen, picture, now)];
         }
 
         GateResult[] gates = [.. beforePatch.Concat(beforeTakeDown).DistinctBy(gate => (gate.Name, gate.Reason))];

@@ -21,13 +21,13 @@ internal static class CephGates
 
     /// <summary>Before a restart, and after it: Ceph warns of nothing that matters.</summary>
     public static GateResult Healthy(CampaignOrder order, ClusterPicture picture, DateTimeOffset now) =>
-        Health(order, picture, CephHealth.StopsRestart, now);
+        Health(order, picture, CephHealth.StopsReboot, now);
 
     /// <summary>
     /// Before the restart of a node or of its daemons. Healthy is not enough: two monitors, one metadata server, or pools that need all
     /// their copies stop when one host does. Ceph itself says whether the daemons may stop.
     /// </summary>
-    public static GateResult BeforeRestart(CampaignOrder order, NodePicture? seen, ClusterPicture picture, DateTimeOffset now)
+    public static GateResult BeforeReboot(CampaignOrder order, NodePicture? seen, ClusterPicture picture, DateTimeOffset now)
     {
         var health = Healthy(order, picture, now);
         var isHealthy = health.Verdict is GateVerdict.Pass;
@@ -80,7 +80,7 @@ internal static class CephGates
     /// <summary>What a plan says of Ceph although it stops nothing.</summary>
     public static IEnumerable<string> Notes(CampaignOrder order, ClusterPicture picture, DateTimeOffset now)
     {
-        Func<CephWarning, bool> stops = order.MayStopCeph() ? CephHealth.StopsRestart : CephHealth.StopsInstallation;
+        Func<CephWarning, bool> stops = order.MayStopCeph() ? CephHealth.StopsReboot : CephHealth.StopsInstallation;
         var warnings = Voices(picture, now).Take(1).SelectMany(voice => CephHealth.Warnings(voice.Sees!.Ceph!));
         string[] passed = [.. warnings.Where(warning => !stops(warning) || order.Allows(warning.Name)).Select(warning => warning.Text)];
         if (passed is not [])

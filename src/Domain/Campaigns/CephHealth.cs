@@ -49,7 +49,7 @@ internal static class CephHealth
     }
 
     /// <summary>True for a warning that stops the restart of a host or a daemon. One that is not known here does.</summary>
-    public static bool StopsRestart(CephWarning warning) => !Harmless.Contains(warning.Name);
+    public static bool StopsReboot(CephWarning warning) => !Harmless.Contains(warning.Name);
 
     /// <summary>True for a warning that also stops an installation.</summary>
     public static bool StopsInstallation(CephWarning warning) => WithoutData.Contains(warning.Name);

@@ -115,7 +115,7 @@ public sealed record NodePicture
 
     /// <summary>Its holds. They are only read while its next boot would start another kernel.</summary>
     [JsonIgnore]
-    public IReadOnlyList<PackageExceptionApplied> Holds { get; init; } = [];
+    public IReadOnlyList<AppliedHold> Holds { get; init; } = [];
 
     /// <summary>Whether it needs a reboot, and why or why that is not known.</summary>
     public bool? RebootRequired { get; init; }

@@ -92,23 +92,23 @@ public static class Gates
         }
 
         // The restart of Ceph's daemons costs no vote and stops no guest.
-        var restartsHost = takesDown && !campaign.Nodes.Any(progress => progress.Node == node && progress.RestartedDaemons is not null);
+        var rebootsHost = takesDown && !campaign.Nodes.Any(progress => progress.Node == node && progress.RestartedDaemons is not null);
         List<GateResult> gates =
         [
             Report(picture, seen, node, now),
             Quorum(picture, count, now),
             Nodes(picture, count, now),
             Ha(campaign, node, picture, now),
-            takesDown ? CephGates.BeforeRestart(order, seen, picture, now) : CephGates.BeforeInstallation(order, picture, now),
-            restartsHost ? TasksAndDueBackup(campaign, seen, node) : Tasks(seen, node),
+            takesDown ? CephGates.BeforeReboot(order, seen, picture, now) : CephGates.BeforeInstallation(order, picture, now),
+            rebootsHost ? TasksAndDueBackup(campaign, seen, node) : Tasks(seen, node),
             Agent(seen, node),
             Window(campaign, now, takesDown),
             .. order.ByHand ? [] : CephGates.SameRelease(seen),
         ];
-        if (restartsHost)
+        if (rebootsHost)
         {
             gates.Insert(2, Votes(picture, count, node, now));
-            gates.AddRange(BootGates.BeforeRestart(order, seen, picture));
+            gates.AddRange(BootGates.BeforeReboot(order, seen, picture));
             gates.AddRange(Guests(campaign, node, picture, now));
             gates.AddRange(DutyGates.OfContainers(campaign, seen));
             gates.AddRange(picture.Duties?.For(node) ?? []);

@@ -15,7 +15,7 @@ public enum DowntimeKind
 
     /// <summary>It is down until its node is back.</summary>
     [JsonStringEnumMemberName("whole-restart")]
-    WholeRestart,
+    WholeReboot,
 
     /// <summary>It is stopped, moved and started on its way out, and again on its way home.</summary>
     [JsonStringEnumMemberName("moved-twice")]
@@ -43,7 +43,7 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
     public const int MoveMinutes = 1;
 
     /// <summary>Minutes that a node is taken to need for its restart.</summary>
-    public const int RestartMinutes = 5;
+    public const int RebootMinutes = 5;
 
     /// <summary>The downtime of a guest.</summary>
     /// <param name="move">What becomes of it.</param>
@@ -59,7 +59,7 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
 
         if (move.Way is GuestWay.ShutDown or GuestWay.Leave)
         {
-            return Is(DowntimeKind.WholeRestart, RestartMinutes, $"Down for the whole reboot, about {RestartMinutes} min.");
+            return Is(DowntimeKind.WholeReboot, RebootMinutes, $"Down for the whole reboot, about {RebootMinutes} min.");
         }
 
         if (move.Type is GuestType.Qemu)
@@ -85,7 +85,7 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
     /// <summary>The same with a warning if its disks can't be copied in the time that a host has to be emptied.</summary>
     internal GuestDowntime Within(int drainSeconds, MoveCopy? copy)
     {
-        if (Kind is DowntimeKind.Unknown or DowntimeKind.WholeRestart || copy is null || copy.Minutes * 60 <= drainSeconds)
+        if (Kind is DowntimeKind.Unknown or DowntimeKind.WholeReboot || copy is null || copy.Minutes * 60 <= drainSeconds)
         {
             return this;
         }
@@ -95,7 +95,7 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
 
     /// <summary>The same when a person upgrades its node, which may take any time.</summary>
     public GuestDowntime WhilePersonWorks() =>
-        Kind is DowntimeKind.WholeRestart ? this with { Seconds = null, Text = "Down while you work on its host." } : this;
+        Kind is DowntimeKind.WholeReboot ? this with { Seconds = null, Text = "Down while you work on its host." } : this;
 
     /// <summary>Sums up the guests of one node, such as "4 containers go down twice."; null guests are not known.</summary>
     public static string Summary(IReadOnlyList<GuestDowntime>? guests)
@@ -111,7 +111,7 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
         }
 
         var sentences = guests.GroupBy(guest => guest.Kind).OrderBy(alike => alike.Key).Select(
-            alike => alike.Key is DowntimeKind.WholeRestart && alike.First().Seconds is null
+            alike => alike.Key is DowntimeKind.WholeReboot && alike.First().Seconds is null
                 ? $"{Wording.Count(alike.Count(), "guest is", "guests are")} down while you work on the node."
                 : Sentence(alike.Key, alike.Count()) + NameIfFew(alike));
         return string.Join(' ', sentences);
@@ -137,13 +137,13 @@ public sealed record GuestDowntime(Vmid Vmid, GuestType Type, string Name, Downt
     {
         const int MostNamed = 3;
         var names = guests.Select(guest => PrintableText.Line(guest.Name ?? $"{guest.Vmid}", 64));
-        return guests.Key is DowntimeKind.WholeRestart && guests.Count() <= MostNamed ? $": {string.Join(", ", names)}." : ".";
+        return guests.Key is DowntimeKind.WholeReboot && guests.Count() <= MostNamed ? $": {string.Join(", ", names)}." : ".";
     }
 
     private static string Sentence(DowntimeKind kind, int count) => (kind, count) switch
     {
-        (DowntimeKind.WholeRestart, 1) => $"1 guest is down for about {RestartMinutes} minutes",
-        (DowntimeKind.WholeRestart, _) => $"{count} guests are down for about {RestartMinutes} minutes",
+        (DowntimeKind.WholeReboot, 1) => $"1 guest is down for about {RebootMinutes} minutes",
+        (DowntimeKind.WholeReboot, _) => $"{count} guests are down for about {RebootMinutes} minutes",
         (DowntimeKind.MovedTwice, 1) => "1 container goes down twice",
         (DowntimeKind.MovedTwice, _) => $"{count} containers go down twice",
         (DowntimeKind.MovedOnce, 1) => "1 container goes down once",

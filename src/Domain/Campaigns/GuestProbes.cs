@@ -17,7 +17,7 @@ public sealed record GuestProbe(ProbedGuest Guest, OperationRecord? Task, Refusa
     public IReadOnlyList<Group> Groups { get; init; } = [];
 
     /// <summary>True when the guest is worse than before.</summary>
-    public bool IsWorse => Task?.Failure?.Code is JobCode.WorseAfterRestart;
+    public bool IsUnhealthy => Task?.Failure?.Code is JobCode.UnhealthyAfterReboot;
 }
 
 /// <summary>
@@ -36,7 +36,7 @@ public static class GuestProbes
     private static readonly TimeSpan SilentFor = TimeSpan.FromSeconds(30);
 
     /// <summary>The tasks that should be under way; null for none.</summary>
-    public static RestartProbes? Due(CampaignState campaign)
+    public static RebootProbes? Due(CampaignState campaign)
     {
         var isDue = campaign.Probing?.Stage is ProbingStage.After || (campaign.Probing?.Stage is ProbingStage.Before && !campaign.IsOver);
         return isDue && campaign.Probing is { Round: { } round, Node: { } node } probing
@@ -75,8 +75,8 @@ public static class GuestProbes
             campaign = campaign.Tell(probing.Node, $"{Named([probe.Guest])}: {probe.Task!.Warning!.TrimEnd('.')}.", now);
         }
 
-        var worse = probes.Where(probe => probe.IsWorse).ToArray();
-        campaign = worse is [] ? campaign : WithWorse(campaign, worse, now);
+        var worse = probes.Where(probe => probe.IsUnhealthy).ToArray();
+        campaign = worse is [] ? campaign : WithUnhealthy(campaign, worse, now);
         return HaltForUnknown(campaign, probes);
     }
 
@@ -213,7 +213,7 @@ public static class GuestProbes
 
     private static string? WhyNot(GuestProbe probe)
     {
-        if (probe.IsWorse || probe.Task?.Status is OperationStatus.Succeeded)
+        if (probe.IsUnhealthy || probe.Task?.Status is OperationStatus.Succeeded)
         {
             return null;
         }
@@ -236,7 +236,7 @@ public static class GuestProbes
         return campaign;
     }
 
-    private static CampaignState WithWorse(CampaignState campaign, GuestProbe[] worse, DateTimeOffset now)
+    private static CampaignState WithUnhealthy(CampaignState campaign, GuestProbe[] worse, DateTimeOffset now)
     {
         var probing = campaign.Probing!;
         var node = campaign.Nodes.First(one => one.Node == probing.Node);

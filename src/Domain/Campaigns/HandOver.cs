@@ -53,7 +53,7 @@ public static class HandOver
             return new("other-work", GateVerdict.Pass, "No update or reboot is in the way.");
         }
 
-        var what = other.Work is WorkKind.Restart ? "restart" : "update";
+        var what = other.Work is WorkKind.Reboot ? "restart" : "update";
         return new("other-work", GateVerdict.Wait, $"The {what} of {other.Name} has not ended (task {other.Id}).");
     }
 

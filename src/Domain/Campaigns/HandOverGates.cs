@@ -35,8 +35,8 @@ internal static class HandOverGates
             return gates;
         }
 
-        gates.AddRange([CephGates.BeforeRestart(campaign.Order!, seen, picture, now), Gates.Tasks(seen, node.Node), Empty(node, seen)]);
-        gates.AddRange(BootGates.BeforeRestart(campaign.Order!, seen, picture));
+        gates.AddRange([CephGates.BeforeReboot(campaign.Order!, seen, picture, now), Gates.Tasks(seen, node.Node), Empty(node, seen)]);
+        gates.AddRange(BootGates.BeforeReboot(campaign.Order!, seen, picture));
         return gates;
     }
 
@@ -76,8 +76,8 @@ internal static class HandOverGates
         var warning = " Reboot it only when no guest runs there and the other nodes are well.";
         if (HandOver.NodeOf(campaign) is not null)
         {
-            var ofRestart = WhileHeld(campaign, node, picture, now);
-            warning = ofRestart.Hold() ? string.Empty : $" Do not reboot it now. {ofRestart.Reasons()}";
+            var ofReboot = WhileHeld(campaign, node, picture, now);
+            warning = ofReboot.Hold() ? string.Empty : $" Do not reboot it now. {ofReboot.Reasons()}";
         }
 
         return [online, Packages(seen, node.Node), Restarted(seen, warning), Release(seen)];

@@ -50,7 +50,7 @@ public static class HarmHalts
     /// <summary>The same while a node fails its health checks, whichever task has updated it.</summary>
     internal static Refusal? RefuseWhileBroken(CampaignOrder order, ClusterPicture picture)
     {
-        if (!IsGuarded(order) || picture.Nodes.FirstOrDefault(node => node.Watch is { IsWorse: true }) is not { } broken)
+        if (!IsGuarded(order) || picture.Nodes.FirstOrDefault(node => node.Watch is { IsUnhealthy: true }) is not { } broken)
         {
             return null;
         }
@@ -177,7 +177,7 @@ public static class HarmHalts
         }
 
         var limit = CampaignMachine.Limit(campaign.Order!, NodeStep.Preflight);
-        var isFromEarlierTry = watch.IsWorse && watch.Since < node.PatchedAt && Halts(campaign, node);
+        var isFromEarlierTry = watch.IsUnhealthy && watch.Since < node.PatchedAt && Halts(campaign, node);
         if (node.HasFailedChecks || isFromEarlierTry)
         {
             return watch.Problem is null ? null : AwaitRecovery(campaign, node, watch.Problem, node.Deadline + limit, now);

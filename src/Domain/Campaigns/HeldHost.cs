@@ -12,7 +12,7 @@ public sealed record HeldHost(NodeName Node, string State, string Text)
     public const string MayRestart = "may-restart";
 
     /// <summary>A condition does not hold.</summary>
-    public const string DoNotRestart = "do-not-restart";
+    public const string DoNotReboot = "do-not-restart";
 
     /// <summary>The host does not report, and the rest of the cluster is well.</summary>
     public const string Offline = "offline";
@@ -50,7 +50,7 @@ public sealed record HeldHost(NodeName Node, string State, string Text)
         GateResult[] others = [.. gates.Where(gate => gate.Name is not HandOverGates.Online)];
         if (!others.Hold())
         {
-            return new(node, DoNotRestart, $"Do not reboot {node} now. {others.Reasons()}");
+            return new(node, DoNotReboot, $"Do not reboot {node} now. {others.Reasons()}");
         }
 
         return gates.Hold() ? new(node, MayRestart, $"You may upgrade and reboot {node} now.") : new(node, Offline, gates.Reasons());

@@ -12,7 +12,7 @@ namespace NannyOrleans.Domain.Campaigns;
 /// <param name="Guests">The downtime of its running guests if it does, the worst first; null when its guests are not known.</param>
 /// <param name="Downtime">The same in a sentence or two; null when the campaign does not restart it.</param>
 public sealed record HostForecast(
-    IReadOnlyList<string>? Packages, RestartForecast Restart, IReadOnlyList<GuestDowntime>? Guests, string? Downtime)
+    IReadOnlyList<string>? Packages, RebootForecast Restart, IReadOnlyList<GuestDowntime>? Guests, string? Downtime)
 {
     /// <summary>The kernel series that it changes to, such as <c>7.0</c>; absent when it stays on its series.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -47,8 +47,8 @@ public sealed record HostForecast(
             listed = [];
         }
 
-        var restart = RestartForecast.Of(order, plan, seen, packages, areAllKnown);
-        if (restart.Outlook is RestartOutlook.None)
+        var restart = RebootForecast.Of(order, plan, seen, packages, areAllKnown);
+        if (restart.Outlook is RebootOutlook.None)
         {
             return new(listed, restart, [], null) { NewKernelSeries = series };
         }

@@ -37,7 +37,7 @@ public static class NewerVersions
             || (order.Scheduled is not null && !ForbidsReboot(order, node));
         return !showedReboot && after.FirstOrDefault(NeedsReboot) is { } package ? Describe($"need a reboot for {package}") : null;
 
-        bool NeedsReboot(string name) => RestartForecast.ReasonOf(name, seen) is not null;
+        bool NeedsReboot(string name) => RebootForecast.ReasonOf(name, seen) is not null;
 
         string Describe(string effect) => $"The update of {node} would now {effect}, which the approved plan didn't show.";
     }

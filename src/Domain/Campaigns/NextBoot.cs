@@ -39,7 +39,7 @@ public sealed class NextBoot(NodeName node, BootSeen boot, string? running)
     /// <summary>Finds the problem; null when there is none, or the boot loader could not be read.</summary>
     /// <param name="holds">The node's holds.</param>
     /// <param name="failures">The nodes that have fallen back from a kernel, with that kernel.</param>
-    public BootProblem? FindProblem(IEnumerable<PackageExceptionApplied> holds, IEnumerable<(NodeName Node, string? Kernel)> failures)
+    public BootProblem? FindProblem(IEnumerable<AppliedHold> holds, IEnumerable<(NodeName Node, string? Kernel)> failures)
     {
         if (boot.Kernel is not { } kernel || (boot.Fault ?? FindObjection(kernel, holds, failures)) is not { } reason)
         {
@@ -57,7 +57,7 @@ public sealed class NextBoot(NodeName node, BootSeen boot, string? running)
     }
 
     private string? FindObjection(
-        string kernel, IEnumerable<PackageExceptionApplied> holds, IEnumerable<(NodeName Node, string? Kernel)> failures)
+        string kernel, IEnumerable<AppliedHold> holds, IEnumerable<(NodeName Node, string? Kernel)> failures)
     {
         // An older kernel is only next because it is pinned for one boot, or because the newer ones were removed.
         if (running is null || kernel == boot.OwnersPin || DebianVersion.Order.Compare(kernel, running) <= 0)
@@ -74,7 +74,7 @@ public sealed class NextBoot(NodeName node, BootSeen boot, string? running)
     }
 
     // A pattern such as * is meant to stop updates, and says nothing against a kernel that is installed already.
-    private bool Holds(PackageExceptionApplied hold, string name, string kernel)
+    private bool Holds(AppliedHold hold, string name, string kernel)
     {
         if (name is KernelHolds.NewSeries)
         {

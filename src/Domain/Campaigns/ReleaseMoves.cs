@@ -77,7 +77,7 @@ public static class ReleaseMoves
     }
 
     /// <summary>The condition of a restart without a campaign: HA's shutdown policy may move guests away and back.</summary>
-    internal static IEnumerable<GateResult> BeforeRestart(NodeName node, ClusterPicture picture)
+    internal static IEnumerable<GateResult> BeforeReboot(NodeName node, ClusterPicture picture)
     {
         var managed = (picture.Find(node)?.Guests ?? []).Where(guest => guest is { HaManaged: not false, Status: not GuestStatus.Stopped });
         foreach (var guest in managed)

@@ -54,7 +54,7 @@ public static class SnapshotClearing
     public static string[] GuestsOf(CampaignPlan plan)
     {
         var names = new List<string>();
-        foreach (var node in plan.Nodes.Where(node => node.Forecast?.Restart.Outlook is not RestartOutlook.None))
+        foreach (var node in plan.Nodes.Where(node => node.Forecast?.Restart.Outlook is not RebootOutlook.None))
         {
             var pinned = (node.Guests ?? []).Where(move => node.PinnedBySnapshots?.Contains(move.Vmid) is true);
             names.AddRange(pinned.Select(move => move.Name));
@@ -108,7 +108,7 @@ public static class SnapshotClearing
         }
 
         var watch = picture.Watches![vmid];
-        if (watch is { IsWorse: true })
+        if (watch is { IsUnhealthy: true })
         {
             return "it has been unhealthy since an update";
         }

@@ -61,7 +61,7 @@ public sealed record ViewApplications(MachineUpdates Updates, GuestAccess? Acces
             .Where(source => !IsHost && MachineSources.Has(Updates, Access, source));
         return new([.. had.Union(known).Select(FactsOf)], search)
         {
-            Worse = Updates.OtherSources?.Select(ViewVerdicts.WorseOf).FirstOrDefault(problem => problem is not null),
+            Unhealthy = Updates.OtherSources?.Select(ViewVerdicts.FindHealthProblem).FirstOrDefault(problem => problem is not null),
         };
     }
 

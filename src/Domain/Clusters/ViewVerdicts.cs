@@ -34,7 +34,7 @@ public static class ViewVerdicts
         var packages = found is UpdateStatus.Unknown ? new PackageFacts(null, WhyUnknown(node)) : new(UpdateStatuses.PendingOn(node));
         packages = packages with
         {
-            Worse = WorseOf(node.Patches),
+            Unhealthy = FindHealthProblem(node.Patches),
             Security = UpdateStatuses.SecurityOn(node),
             HeldAfterRollback = node.Patches?.HeldAfterRollback ?? 0,
             Gaps = node.Gaps,
@@ -75,7 +75,7 @@ public static class ViewVerdicts
         var packages = found is UpdateStatus.Unknown ? new PackageFacts(null, WhyUnknown(guest)) : new(guest.Patches!.Pending);
         packages = packages with
         {
-            Worse = WorseOf(guest.Patches),
+            Unhealthy = FindHealthProblem(guest.Patches),
             Security = guest.Patches?.Security,
             HeldAfterRollback = guest.Patches?.HeldAfterRollback ?? 0,
             Gaps = guest.Patches?.Gaps ?? [],
@@ -152,7 +152,7 @@ public static class ViewVerdicts
     }
 
     /// <summary>What fails since an update of one source; null when nothing does.</summary>
-    internal static string? WorseOf(PatchState? summary) =>
+    internal static string? FindHealthProblem(PatchState? summary) =>
         summary?.Watch?.Problem ?? UpdateLedger.ServiceLeftDown(summary)?.Failure.Message;
 
     private static string WhyUnknown(PatchState? known) => known switch

@@ -43,7 +43,7 @@ public sealed record InstallRecord(
     [JsonIgnore]
     public string? Trouble => Outcome switch
     {
-        UpdateOutcome.Worse => Failure ?? JobCode.ProbeFailed,
+        UpdateOutcome.Unhealthy => Failure ?? JobCode.ProbeFailed,
         UpdateOutcome.RolledBack => JobCode.RolledBack,
         _ => Failure,
     };

@@ -29,13 +29,13 @@ public static class ProviderStates
     /// <param name="now">The server's clock.</param>
     public static Provider Describe(ProviderFacts facts, JobId? batch, DateTimeOffset now)
     {
-        var isAwaitingCheck = facts.Ledger.Watch is { IsWorse: false };
+        var isAwaitingCheck = facts.Ledger.Watch is { IsUnhealthy: false };
         return new(facts.Guest.Guest.Vmid, facts.Guest.Guest.Name)
         {
             IsBackend = facts.IsBackend,
             WasChanged = batch is { } run && facts.Tasks.Any(task => RunChanges.IsInRun(task, run) && RunChanges.HasChangedGuest(task)),
             IsChanging = isAwaitingCheck || facts.Tasks.Any(IsUnderWay),
-            IsFailing = facts.Ledger.Watch is { IsWorse: true },
+            IsFailing = facts.Ledger.Watch is { IsUnhealthy: true },
         };
 
         bool IsUnderWay(OperationRecord task) => task.Work.ChangesMachine()
@@ -57,7 +57,7 @@ public static class ProviderStates
 
         bool IsBroken(ProviderFacts provider)
         {
-            if (provider.Ledger.Watch is { IsWorse: true } mark)
+            if (provider.Ledger.Watch is { IsUnhealthy: true } mark)
             {
                 return mark.Since >= failingSince;
             }
@@ -69,6 +69,6 @@ public static class ProviderStates
 
     // A guest that has not come back from its reboot could not be checked, so the ledger has not marked it.
     private static bool IsLost(OperationRecord task) =>
-        task is { Work: WorkKind.Restart, Status: OperationStatus.Failed, StartedAt: not null }
-        && task.Failure?.Code is not JobCode.WorseAfterRestart;
+        task is { Work: WorkKind.Reboot, Status: OperationStatus.Failed, StartedAt: not null }
+        && task.Failure?.Code is not JobCode.UnhealthyAfterReboot;
 }

@@ -33,7 +33,7 @@ public static class RunChanges
         }
 
         // A reboot that its agent has called off ends as cancelled.
-        if (task.Work is WorkKind.Restart)
+        if (task.Work is WorkKind.Reboot)
         {
             return task.Status is not OperationStatus.Cancelled;
         }

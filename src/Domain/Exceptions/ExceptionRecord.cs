@@ -30,7 +30,7 @@ public sealed record ExceptionRecord
 
     /// <summary>
     /// The cause of a hold that the server placed; null for a person's hold and in older data. Read it with
-    /// <see cref="PackageExceptions.FindCause"/>.
+    /// <see cref="HoldRules.FindCause"/>.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HoldCause? Cause { get; init; }
@@ -59,7 +59,7 @@ public sealed record ExceptionRecord
     public bool IsExpired(DateTimeOffset now) => ExpiresAt <= now;
 
     /// <summary>The hold as a task records it.</summary>
-    public PackageExceptionApplied ToApplied() =>
+    public AppliedHold ToApplied() =>
         new(Id.Value, PackageNames, Reason) { Versions = Versions, IsOfRollback = IsOfRollback, ExpiresAt = ExpiresAt };
 
     /// <summary>Whether it holds on a machine.</summary>

@@ -11,7 +11,7 @@ public static class HoldWords
     private const string ByPerson = "until a user releases it";
 
     /// <summary>The words for a hold, with days in UTC; null for a person's hold.</summary>
-    public static string? Of(ExceptionRecord hold) => PackageExceptions.FindCause(hold) is { } cause
+    public static string? Of(ExceptionRecord hold) => HoldRules.FindCause(hold) is { } cause
         ? Of(cause is HoldCause.RolledBack && !hold.IsOfRevert, hold.Versions, hold.CreatedAt, hold.ExpiresAt, TimeZoneInfo.Utc)
         : null;
 

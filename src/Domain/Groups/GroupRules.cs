@@ -116,9 +116,9 @@ public sealed class GroupRules(IReadOnlyList<Group> all)
     }
 
     /// <summary>Lists the packages that these groups hold, as an operation records them.</summary>
-    public IEnumerable<PackageExceptionApplied> Holds(IEnumerable<string> names) => names.Select(Find).OfType<Group>()
+    public IEnumerable<AppliedHold> Holds(IEnumerable<string> names) => names.Select(Find).OfType<Group>()
         .Where(group => group.HeldPackages is { Count: > 0 })
-        .Select(group => new PackageExceptionApplied($"group:{group.Name}", group.HeldPackages, $"Held for group {group.Name}"));
+        .Select(group => new AppliedHold($"group:{group.Name}", group.HeldPackages, $"Held for group {group.Name}"));
 
     /// <summary>True when any of these groups has its members' updates restart services.</summary>
     public bool RestartsServices(IEnumerable<string> names) => names.Any(name => Find(name)?.RestartServices is true);

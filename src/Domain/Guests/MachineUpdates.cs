@@ -24,7 +24,7 @@ public sealed record MachineUpdates(PatchState? Patches, IReadOnlyList<PatchStat
                 return Patches?.Watch;
             }
 
-            return All.Select(summary => summary.Watch).OfType<UpdateWatch>().MaxBy(watch => watch.IsWorse);
+            return All.Select(summary => summary.Watch).OfType<UpdateWatch>().MaxBy(watch => watch.IsUnhealthy);
         }
     }
 

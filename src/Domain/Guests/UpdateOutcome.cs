@@ -25,7 +25,7 @@ public enum UpdateOutcome
 
     /// <summary>The machine is worse since.</summary>
     [JsonStringEnumMemberName("worse")]
-    Worse,
+    Unhealthy,
 
     /// <summary>It was undone, automatically or by a person.</summary>
     [JsonStringEnumMemberName("rolled-back")]

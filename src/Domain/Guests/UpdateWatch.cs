@@ -15,7 +15,7 @@ namespace NannyOrleans.Domain.Guests;
 public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOffset LookAt, IReadOnlyList<string> Probes)
 {
     /// <summary>The refusal of automatic work on a machine that is worse.</summary>
-    public const string StillWorse = "still-worse";
+    public const string StillUnhealthy = "still-worse";
 
     /// <summary>What is wrong with the machine; null while it only waits for its second look.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -71,7 +71,7 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
 
     /// <summary>True when the machine is worse than before the update.</summary>
     [JsonIgnore]
-    public bool IsWorse => Problem is not null;
+    public bool IsUnhealthy => Problem is not null;
 
     /// <summary>The failure that stays in sight; null unless the machine is worse.</summary>
     [JsonIgnore]
@@ -85,7 +85,7 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
         {
             if (IsAfterRun)
             {
-                return JobCode.WorseAfterRun;
+                return JobCode.UnhealthyAfterRun;
             }
 
             return IsStillServing ? JobCode.ReloadFailed : JobCode.ProbeFailed;
@@ -98,17 +98,18 @@ public sealed record UpdateWatch(JobId Update, DateTimeOffset Since, DateTimeOff
     /// <summary>Says why schedules and campaigns leave the machine alone; null unless it is worse.</summary>
     public Refusal? LeftAlone(string name)
     {
-        if (!IsWorse)
+        if (!IsUnhealthy)
         {
             return null;
         }
 
         if (IsAfterRun)
         {
-            return new(StillWorse, $"{name} fails its health checks since an earlier run. Fix it, or accept its state on its page.");
+            return new(StillUnhealthy, $"{name} fails its health checks since an earlier run. Fix it, or accept its state on its page.");
         }
 
-        return new(StillWorse, $"{name} has been unhealthy since update {Update}. Fix it, roll it back, or accept its state on its page.");
+        return new(
+            StillUnhealthy, $"{name} has been unhealthy since update {Update}. Fix it, roll it back, or accept its state on its page.");
     }
 }
 

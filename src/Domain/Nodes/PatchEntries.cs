@@ -89,9 +89,9 @@ public static class PatchEntries
     /// its record says which they were.
     /// </summary>
     public static Outcome<OutboxEntry> Merge(
-        OutboxEntry entry, IReadOnlyList<ExceptionRecord> own, params IEnumerable<PackageExceptionApplied> ofGroups)
+        OutboxEntry entry, IReadOnlyList<ExceptionRecord> own, params IEnumerable<AppliedHold> ofGroups)
     {
-        List<PackageExceptionApplied> holding = [.. own.Select(hold => hold.ToApplied()), .. ofGroups];
+        List<AppliedHold> holding = [.. own.Select(hold => hold.ToApplied()), .. ofGroups];
         var source = entry.Operation.Source;
         holding.RemoveAll(hold => !hold.PackageNames.Any(name => SourcePatterns.Reaches(name, source)));
         if (holding.Count is 0 || entry.Operation.Work is WorkKind.ServiceRestart || entry.Job is not PatchJob job)
@@ -116,7 +116,7 @@ public static class PatchEntries
                 },
             };
 
-        IEnumerable<string> ListExclusions(PackageExceptionApplied hold) => own.Any(one => one.IsClusterWide && one.Id.Value == hold.Id)
+        IEnumerable<string> ListExclusions(AppliedHold hold) => own.Any(one => one.IsClusterWide && one.Id.Value == hold.Id)
             ? hold.PackageNames.Select(KernelHolds.LimitToSeries)
             : hold.PackageNames;
     }

@@ -428,7 +428,7 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
     {
         _ when JobCode.IsDown(failure.Code) && isNode => $"{machine} needs attention. {failure.Message}",
         _ when JobCode.IsDown(failure.Code) => $"{machine} is down. {failure.Message}",
-        JobCode.RolledBack or JobCode.Reverted or JobCode.WorseAfterRestart or JobCode.ReloadFailed => $"{machine}: {failure.Message}",
+        JobCode.RolledBack or JobCode.Reverted or JobCode.UnhealthyAfterReboot or JobCode.ReloadFailed => $"{machine}: {failure.Message}",
         JobCode.NoProtection => $"{machine} was not updated: {failure.Message}",
         _ => $"{machine} {Of(failure.Code).Cause}: {WithoutScriptCure(failure.Message)}",
     };

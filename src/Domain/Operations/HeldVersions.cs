@@ -55,7 +55,7 @@ public static class HeldVersions
     /// <summary>Lists the bad versions of the packages that a job excludes for no other reason; null for none.</summary>
     /// <param name="job">The job, with only the exclusions of its request.</param>
     /// <param name="holds">The holds of its machine.</param>
-    internal static string[]? ListReplaceable(PatchJob job, IReadOnlyList<PackageExceptionApplied> holds)
+    internal static string[]? ListReplaceable(PatchJob job, IReadOnlyList<AppliedHold> holds)
     {
         // A truncated list could let a bad version in. Without a list, the script excludes all versions of these packages.
         var pins = job.Source is null ? ListPins(holds, IsReplaceable) : [];
@@ -66,7 +66,7 @@ public static class HeldVersions
     }
 
     /// <summary>Lists the held versions of some packages as <c>name=version</c>.</summary>
-    internal static string[] ListPins(IEnumerable<PackageExceptionApplied> holds, Func<string, bool> isWanted)
+    internal static string[] ListPins(IEnumerable<AppliedHold> holds, Func<string, bool> isWanted)
     {
         var pins = holds.Where(hold => hold.Versions is not null).SelectMany(hold => hold.Versions!)
             .Where(held => PackagePattern.IsName(held.Key) && isWanted(held.Key))

@@ -51,7 +51,7 @@ public static class HistoryTasks
         var hasSucceeded = task.Status is OperationStatus.Succeeded;
 
         // A rollback names its packages from the moment that it is queued.
-        if (task.Work is WorkKind.Restart or WorkKind.Rollback)
+        if (task.Work is WorkKind.Reboot or WorkKind.Rollback)
         {
             return hasSucceeded;
         }
@@ -61,5 +61,5 @@ public static class HistoryTasks
     }
 
     private static bool IsSkip(string code) => code is UpdatePolicies.RefusalCode or "too-new"
-        or "container-not-running" or "vm-not-running" or JobCode.RestartPostponed or JobCode.RestartNeedsPerson;
+        or "container-not-running" or "vm-not-running" or JobCode.RebootPostponed or JobCode.RebootNeedsPerson;
 }

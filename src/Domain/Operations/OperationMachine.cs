@@ -172,7 +172,7 @@ public static class OperationMachine
     {
         if (operation.Work is WorkKind.ServiceRestart)
         {
-            return ServiceRestarts.Worse(evidence);
+            return ServiceRestarts.RefuseIfUnhealthy(evidence);
         }
 
         // Its agent words the result of a revert.
@@ -270,7 +270,7 @@ public static class OperationMachine
     private static (OperationStatus Status, Refusal? Failure) Judge(OperationRecord operation, JobReport report, PatchFindings? findings, Diagnosis? diagnosis) => report.Outcome switch
     {
         JobOutcome.Interrupted => (OperationStatus.Interrupted, new("interrupted", report.Detail ?? "It was started; its end is unknown.")),
-        JobOutcome.Cancelled when report is { Code: JobCode.RestartPostponed or JobCode.RestartNeedsPerson, Detail: not null } =>
+        JobOutcome.Cancelled when report is { Code: JobCode.RebootPostponed or JobCode.RebootNeedsPerson, Detail: not null } =>
             (OperationStatus.Cancelled, new(report.Code, report.Detail)),
         JobOutcome.Cancelled => (OperationStatus.Cancelled, new("cancelled", report.Detail ?? "It was cancelled.")),
         JobOutcome.AlreadyReported => (OperationStatus.Interrupted, new("result-lost", "The agent reported the end before, but no result is stored.")),

@@ -140,7 +140,7 @@ public sealed record OperationRecord : PatchOptions
 
     /// <summary>The persistent package exceptions that held for the target when it was asked for.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<PackageExceptionApplied>? Exceptions { get; init; }
+    public IReadOnlyList<AppliedHold>? Exceptions { get; init; }
 
     /// <summary>Of applications: the <see cref="MachineSources.MarkOf">mark of the settings</see> that it was asked for with.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -203,7 +203,7 @@ public sealed record OperationRecord : PatchOptions
     /// <summary>True for such a check that has found its guest broken, also if it has repaired the guest.</summary>
     [JsonIgnore]
     public bool HasFoundDamage => IsCheckOfRun && Work is WorkKind.Probe
-        && (Failure?.Code is JobCode.WorseAfterRun || (Status is OperationStatus.Succeeded && Warning is not null));
+        && (Failure?.Code is JobCode.UnhealthyAfterRun || (Status is OperationStatus.Succeeded && Warning is not null));
 
     /// <summary>Of a health check after a run that changed none of the guest's known providers: the other guests that it changed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -297,7 +297,7 @@ public sealed record OperationRecord : PatchOptions
     /// <summary>Whether this is a restart that was not over in its time.</summary>
     [JsonIgnore]
     public bool IsTimedOutReboot =>
-        this is { Work: WorkKind.Restart, Status: OperationStatus.Failed, Failure.Code: OperationMachine.Timeout };
+        this is { Work: WorkKind.Reboot, Status: OperationStatus.Failed, Failure.Code: OperationMachine.Timeout };
 
     // A released flag: see those of the options.
     [JsonInclude]
@@ -368,7 +368,7 @@ public enum OperationKind
 /// <param name="Id">The exception.</param>
 /// <param name="PackageNames">Names and globs.</param>
 /// <param name="Reason">Why, as a person said; null when nobody did.</param>
-public sealed record PackageExceptionApplied(string Id, IReadOnlyList<string> PackageNames, string? Reason)
+public sealed record AppliedHold(string Id, IReadOnlyList<string> PackageNames, string? Reason)
 {
     /// <summary>The versions that were rolled back; null for a person's exception.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -50,12 +50,12 @@ public sealed record PatchOrder : PatchOptions
     [JsonPropertyOrder(1)]
     public WorkKind Work
     {
-        get => field is WorkKind.Restart ? field : StoredWork.KindOf(this, Mode);
+        get => field is WorkKind.Reboot ? field : StoredWork.KindOf(this, Mode);
         init
         {
             if (value != Work)
             {
-                field = value is WorkKind.Restart ? value : default;
+                field = value is WorkKind.Reboot ? value : default;
                 FlagsOf = value;
                 Mode = value is WorkKind.ServiceRestart ? PatchMode.Apply : StoredWork.FieldsOf(value).Mode ?? PatchMode.DryRun;
             }

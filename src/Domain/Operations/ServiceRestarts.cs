@@ -52,7 +52,7 @@ public static class ServiceRestarts
     }
 
     /// <summary>The failure of a restart of services after which probes fail; null when none does.</summary>
-    internal static Refusal? Worse(Evidence? evidence)
+    internal static Refusal? RefuseIfUnhealthy(Evidence? evidence)
     {
         if (evidence?.Failed is not [_, ..] failed)
         {
@@ -65,6 +65,6 @@ public static class ServiceRestarts
         }
 
         var message = $"Its services were restarted. Health checks failed after the restart: {CheckText.Summarize(failed)}.";
-        return new(JobCode.WorseAfterRestart, message);
+        return new(JobCode.UnhealthyAfterReboot, message);
     }
 }

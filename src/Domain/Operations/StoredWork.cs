@@ -50,7 +50,7 @@ public static class StoredWork
         WorkKind.Rehearsal or WorkKind.ReleaseRehearsal => new(OperationKind.Patch, PatchMode.DryRun) { Rehearse = true },
         WorkKind.Install or WorkKind.ReleaseUpgrade => new(OperationKind.Patch, PatchMode.Apply),
         WorkKind.ServiceRestart => new(OperationKind.Patch, null) { ServicesOnly = true },
-        WorkKind.Restart => new(OperationKind.Reboot, null),
+        WorkKind.Reboot => new(OperationKind.Reboot, null),
         WorkKind.Rollback => new(OperationKind.Rollback, null),
         WorkKind.Probe or WorkKind.Acceptance or WorkKind.Revert or WorkKind.ProtectionStep => new(OperationKind.ProtectionStep, null),
         WorkKind.Diagnosis or WorkKind.UpgradeCheck => new(OperationKind.Diagnosis, null),
@@ -106,7 +106,7 @@ public static class StoredWork
     internal static WorkKind KindOf(OperationRecord operation) => operation.Kind switch
     {
         OperationKind.Patch => KindOf(operation, operation.Mode),
-        OperationKind.Reboot => WorkKind.Restart,
+        OperationKind.Reboot => WorkKind.Reboot,
         OperationKind.Rollback => WorkKind.Rollback,
         OperationKind.ProtectionStep when operation.Accepts => WorkKind.Acceptance,
         OperationKind.ProtectionStep when operation.Reverts => WorkKind.Revert,

@@ -40,7 +40,7 @@ public enum WorkKind
 
     /// <summary>Restarts the machine.</summary>
     [JsonStringEnumMemberName("restart")]
-    Restart,
+    Reboot,
 
     /// <summary>Takes a guest back to a snapshot or backup.</summary>
     [JsonStringEnumMemberName("rollback")]

@@ -33,7 +33,7 @@ public static class WorkKinds
             WorkType.Update, Traits.Changes | Traits.TakesTurns | Traits.InLedger | Traits.Diagnosed,
             new("Restart of services", "Restarting services", "Restarting services of", "Restarted services of",
                 "Could not restart services of")),
-        [WorkKind.Restart] = new(
+        [WorkKind.Reboot] = new(
             WorkType.Restart, Traits.Changes | Traits.TakesTurns | Traits.InLedger,
             new("Reboot", "Rebooting", "Rebooting", "Rebooted", "Could not reboot")),
         [WorkKind.Rollback] = new(

@@ -14,7 +14,7 @@ namespace NannyOrleans.Domain.Protections;
 public static class FollowUpProbes
 {
     /// <summary>The refusal of what only a machine that is worse can have.</summary>
-    public static readonly Refusal NotWorse = new("not-worse", "No update has left this machine unhealthy, so nothing was done.");
+    public static readonly Refusal NotUnhealthy = new("not-worse", "No update has left this machine unhealthy, so nothing was done.");
 
     /// <summary>The requester of the work that follows an update by itself.</summary>
     public const string Automatic = "(after an update)";
@@ -47,11 +47,11 @@ public static class FollowUpProbes
 
     /// <summary>True for a guest that is worse and does not run. One that was well may have stopped by the update's fault.</summary>
     public static bool ShowsNothing(Target target, UpdateWatch watch) =>
-        watch.IsWorse && target.Guest is { Status: not GuestStatus.Running };
+        watch.IsUnhealthy && target.Guest is { Status: not GuestStatus.Running };
 
     /// <summary>True for a guest that is worse, and whose host has not kept its snapshot, such as for a backup's lock.</summary>
     public static bool LacksKeptSnapshot(Target guest, UpdateWatch watch) =>
-        watch.IsWorse && RestorePoint.Before(watch.Update, guest.Guest?.Seen.Snapshots ?? []) is { Kept: false };
+        watch.IsUnhealthy && RestorePoint.Before(watch.Update, guest.Guest?.Seen.Snapshots ?? []) is { Kept: false };
 
     /// <summary>The protection of an update, with the probes of today: a person may have corrected one, or chosen to ignore it.</summary>
     public static Protection WithProbesOfToday(Protection? ofUpdate, Protection today)
@@ -80,7 +80,7 @@ public static class FollowUpProbes
         {
             Address = target.Guest is null ? target.Node.Host?.PrimaryAddress : target.Guest.IpAddress,
             Before = update?.Evidence?.Before ?? [.. watch.Probes.Select(name => new ProbeResult(name))],
-            Look = new(watch.Probes, watch.IsWorse),
+            Look = new(watch.Probes, watch.IsUnhealthy),
         };
         Job job = new Diagnose(id, Seconds, null);
         if (target.Guest is { } guest)
@@ -104,12 +104,12 @@ public static class FollowUpProbes
     /// <summary>The host's part after a look by a VM's own agent; null when its snapshots stay as they are.</summary>
     public static OutboxEntry? AfterLookInVm(OutboxEntry look, UpdateWatch known, UpdateWatch? next, DateTimeOffset now)
     {
-        if (look.Around is not { } vm || (next is not null && next.IsWorse == known.IsWorse))
+        if (look.Around is not { } vm || (next is not null && next.IsUnhealthy == known.IsUnhealthy))
         {
             return null;
         }
 
-        return vm.Settle(look, known.Update, keep: next is not null, prune: next is null && !known.IsWorse, now);
+        return vm.Settle(look, known.Update, keep: next is not null, prune: next is null && !known.IsUnhealthy, now);
     }
 
     /// <summary>The host's job that keeps a guest's snapshot by itself, or lets the kept ones go since a person says so.</summary>

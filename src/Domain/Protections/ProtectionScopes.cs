@@ -208,8 +208,8 @@ public static class ProtectionScopes
     }
 
     /// <summary>The probes of an update that restarts services and has no protection, from those around a restart.</summary>
-    public static ProtectionOrder OfRestartedServices(ProtectionOrder ofRestart) =>
-        ofRestart with { Policy = ofRestart.Policy with { Probes = null, LookAgainSeconds = 0 }, OnlyRestartedServices = true };
+    public static ProtectionOrder OfRestartedServices(ProtectionOrder ofReboot) =>
+        ofReboot with { Policy = ofReboot.Policy with { Probes = null, LookAgainSeconds = 0 }, OnlyRestartedServices = true };
 
     private static bool IsCheckedNode(Target target) => target is { IsHost: true, Node.Means.ChecksNode: true };
 

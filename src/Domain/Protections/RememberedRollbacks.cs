@@ -106,7 +106,7 @@ public static class RememberedRollbacks
             return null;
         }
 
-        var what = rollback.StayedWorse ? "left its guest unhealthy" : "rolled its guest back";
+        var what = rollback.StayedUnhealthy ? "left its guest unhealthy" : "rolled its guest back";
         var hold = new ExceptionRecord
         {
             Id = undone.Hold,
@@ -115,7 +115,7 @@ public static class RememberedRollbacks
             PackageNames = undone.Versions?.Keys.ToArray() ?? ["*"],
             Versions = undone.Versions,
             IsOfRollback = true,
-            Cause = rollback.StayedWorse ? HoldCause.StillInstalled : HoldCause.RolledBack,
+            Cause = rollback.StayedUnhealthy ? HoldCause.StillInstalled : HoldCause.RolledBack,
             Reason = $"Task {rollback.Job} {what}. The server had lost it, and the agent of {operation.Node} remembered it",
             CreatedBy = operation.RequestedBy,
             CreatedAt = operation.CreatedAt,
@@ -190,7 +190,7 @@ public static class RememberedRollbacks
             Operation = update.Operation with
             {
                 Exclusions = ["*"],
-                Exceptions = [.. lacking.Select(hold => new PackageExceptionApplied(hold.Id.Value, ["*"], hold.Reason)), .. applied],
+                Exceptions = [.. lacking.Select(hold => new AppliedHold(hold.Id.Value, ["*"], hold.Reason)), .. applied],
             },
         };
     }

@@ -46,7 +46,7 @@ public sealed record RevertOption(OperationRecord Update, IReadOnlyList<PackageC
                 continue;
             }
 
-            var isKept = ledger.Watch is { IsWorse: true } watch && watch.Updates.Contains(update.Id);
+            var isKept = ledger.Watch is { IsUnhealthy: true } watch && watch.Updates.Contains(update.Id);
             var days = Reverts.HasBootedHealthySince(update, ledger) ? saved.Days : Math.Max(saved.Days, saved.BootDays);
             var until = (update.ReportedAt ?? update.CreatedAt).AddDays(days);
             var gone = undone[update.Id].SelectMany(recorded => recorded.Missing ?? []).Select(item => item.Name).Concat(saved.Missing);

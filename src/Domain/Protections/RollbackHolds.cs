@@ -142,7 +142,7 @@ public static class RollbackHolds
         // A machine that has stayed worse has the held versions all along. Somebody may still roll it back in Proxmox VE.
         ExceptionRecord WithoutInstalled(ExceptionRecord hold)
         {
-            var isRolledBack = PackageExceptions.FindCause(hold) is HoldCause.RolledBack;
+            var isRolledBack = HoldRules.FindCause(hold) is HoldCause.RolledBack;
             if (hold.Versions is not { } versions || !older.Contains(hold.Id.Value) || IsOfOtherNode(hold))
             {
                 return hold;

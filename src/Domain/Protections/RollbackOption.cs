@@ -28,7 +28,7 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
     public bool IsLastGood { get; init; }
 
     /// <summary>True for a point that was made while the guest was worse.</summary>
-    public bool IsOfWorseGuest { get; init; }
+    public bool IsOfUnhealthyGuest { get; init; }
 
     /// <summary>True for the snapshot that a rollback takes when a person names none.</summary>
     public bool IsDefault { get; init; }
@@ -66,7 +66,7 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
             {
                 IsLastGood = isLastGood,
                 IsDefault = isItsSnapshot,
-                IsOfWorseGuest = isLater,
+                IsOfUnhealthyGuest = isLater,
                 MustPass = isLater ? mustPass : [],
                 Undone = [.. option.Undone.Select(WithProbesOfMark)],
             };

@@ -103,7 +103,7 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
     /// <summary>Keeps an end that calls for a rollback; null for any other.</summary>
     public VmProtection? Keep(JobReport end)
     {
-        if (end.Evidence is not { Snapshot: not null, NoRollback: null } evidence || !evidence.LeavesWorse())
+        if (end.Evidence is not { Snapshot: not null, NoRollback: null } evidence || !evidence.LeavesUnhealthy())
         {
             return null;
         }
@@ -185,7 +185,7 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
     /// <param name="now">When.</param>
     public OutboxEntry? Afterwards(OutboxEntry update, OperationRecord ended, bool keepsEarlier, DateTimeOffset now)
     {
-        if ((Saved?.Snapshot ?? Saved?.Backup) is not null && ended.Evidence?.LeavesWorse() is true)
+        if ((Saved?.Snapshot ?? Saved?.Backup) is not null && ended.Evidence?.LeavesUnhealthy() is true)
         {
             return Settle(update, update.Job.Id, keep: true, prune: false, now);
         }

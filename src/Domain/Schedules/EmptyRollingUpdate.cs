@@ -45,7 +45,7 @@ public static class EmptyRollingUpdate
 
     // A reason without a reboot is a restart of Ceph's daemons, or a reboot that would lose quorum.
     private static bool NeedsNoReboot(NodePlan node) =>
-        node.Forecast?.Restart is { Outlook: RestartOutlook.NotExpected or RestartOutlook.None, Reasons: [] };
+        node.Forecast?.Restart is { Outlook: RebootOutlook.NotExpected or RebootOutlook.None, Reasons: [] };
 
     // With a broken repository, an empty list of updates proves nothing.
     private static bool CanGetAllFixes(NodePlan node, OperationRecord check) =>

@@ -12,7 +12,7 @@ public sealed record Night(IReadOnlyList<(Schedule Schedule, RunSummary Run)> Ru
     public JobId Id => Runs[0].Run.Id;
 
     /// <summary>True when it has changed a machine, or has tried to.</summary>
-    public bool HasEvents => Runs.Any(entry => entry.Run.Updated + entry.Run.Failed + entry.Run.Worse + entry.Run.RolledBack > 0
+    public bool HasEvents => Runs.Any(entry => entry.Run.Updated + entry.Run.Failed + entry.Run.Unhealthy + entry.Run.RolledBack > 0
         || (entry.Schedule.Action is ScheduleAction.Reboot or ScheduleAction.Campaign && !entry.Schedule.InstallsDebianFixes
             && entry.Run.Succeeded > 0));
 

@@ -51,13 +51,13 @@ public static class PlanReport
 
         // Newer versions may need a reboot after all, and the node then does without.
         var restart = forecast.Restart;
-        var outlook = restart.Outlook is RestartOutlook.NotExpected && plan.Order.AcceptNewerVersions
-            ? RestartOutlook.None
+        var outlook = restart.Outlook is RebootOutlook.NotExpected && plan.Order.AcceptNewerVersions
+            ? RebootOutlook.None
             : restart.Outlook;
         var text = outlook switch
         {
-            RestartOutlook.None => string.Empty,
-            RestartOutlook.Expected => $"{forecast.Downtime} Reason: {string.Join(", ", restart.Reasons)}.",
+            RebootOutlook.None => string.Empty,
+            RebootOutlook.Expected => $"{forecast.Downtime} Reason: {string.Join(", ", restart.Reasons)}.",
             _ => $"Only if the update turns out to require it. In that case: {forecast.Downtime}",
         };
         return host with { RebootOutlook = outlook, Reboot = text };
@@ -81,8 +81,8 @@ public static class PlanReport
 
         // A missing forecast must not read as "no reboot".
         const string Unknown = "No forecast is available. If it reboots, the guests that can't migrate are down until it is back.";
-        return run.Open.Where(host => host.RebootOutlook is not RestartOutlook.None)
-            .GroupBy(host => (IsExpected: host.RebootOutlook is RestartOutlook.Expected, Text: host.Reboot ?? Unknown), host => host.Name)
+        return run.Open.Where(host => host.RebootOutlook is not RebootOutlook.None)
+            .GroupBy(host => (IsExpected: host.RebootOutlook is RebootOutlook.Expected, Text: host.Reboot ?? Unknown), host => host.Name)
             .Select(alike =>
                 ReportLines.Create(alike.Key.IsExpected ? ReportTopic.WillReboot : ReportTopic.MayReboot, alike, alike.Key.Text));
     }

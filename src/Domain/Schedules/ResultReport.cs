@@ -13,7 +13,7 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
 {
     /// <summary><see cref="AgentRow.IsDown"/> as a filter, in terms that the silos of the previous release know.</summary>
     public const string DownFilter =
-        $"update_status!=null&&(update_failure=='{JobCode.ProbeFailed}'||update_failure=='{JobCode.WorseAfterRun}')";
+        $"update_status!=null&&(update_failure=='{JobCode.ProbeFailed}'||update_failure=='{JobCode.UnhealthyAfterRun}')";
 
     private const int MaxHeldNames = 6;
     private const string JobInterrupted = "job-interrupted";
@@ -64,7 +64,7 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
     }
 
     private static bool IsInvolved(RunTarget target) =>
-        target.Status is not TargetStatus.Skipped || target.Reason?.Code is UpdateWatch.StillWorse;
+        target.Status is not TargetStatus.Skipped || target.Reason?.Code is UpdateWatch.StillUnhealthy;
 
     private static string CreateTitle(ReportLine[] lines, string occasion, IReadOnlyList<ScheduleRun> runs)
     {
@@ -166,17 +166,17 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
     // They have no topic of their own, because released clients can't read a new one.
     private static IEnumerable<ReportLine> DescribeNotices(RunTarget target) => (target.Notices ?? []).Select(notice =>
     {
-        var topic = notice.Code is JobCode.RestartPostponed or "update-undone" ? ReportTopic.Skipped : ReportTopic.Updated;
+        var topic = notice.Code is JobCode.RebootPostponed or "update-undone" ? ReportTopic.Skipped : ReportTopic.Updated;
         return ReportLines.Create(topic, [target.Name], notice.Message);
     });
 
     private ReportLine? DescribeTrouble(ScheduleRun run, RunTarget target)
     {
         var hasFailed = target.Status is TargetStatus.Failed;
-        var hasFailedChecks = hasFailed && target.Reason?.Code is JobCode.ProbeFailed or JobCode.WorseAfterRestart;
+        var hasFailedChecks = hasFailed && target.Reason?.Code is JobCode.ProbeFailed or JobCode.UnhealthyAfterReboot;
 
         // The stored outcome can't say that it is down now, because it may have been repaired, ignored or deleted since.
-        if (target.Outcome is UpdateOutcome.Worse)
+        if (target.Outcome is UpdateOutcome.Unhealthy)
         {
             var failure = target.Reason?.Message ?? "It failed its health checks after the update.";
             return ReportLines.Create(ReportTopic.Failed, [target.Name], failure) with { AgentId = target.Id };

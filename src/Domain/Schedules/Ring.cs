@@ -79,7 +79,7 @@ public sealed record Ring(string Schedule, int Days = 3, int MaxFailures = 0)
         var currentTargets = earlier.Run?.Targets ?? [];
         var failedInRun = currentTargets.Where(RingResult.HasFailed).Select(target => target.Id);
         var failedSince = since.Where(HasFailed).Select(row => row.Id);
-        var worse = ledgers.Where(ledger => ledger.Value.Watch is { IsWorse: true }).Select(ledger => ledger.Key);
+        var worse = ledgers.Where(ledger => ledger.Value.Watch is { IsUnhealthy: true }).Select(ledger => ledger.Key);
         var failed = RingResult.LastFailed(earlier.Trials).Union(failedInRun).Union(failedSince).Union(worse).ToArray();
         if (failed.Length > MaxFailures)
         {
@@ -174,8 +174,8 @@ public sealed record RingResult(DateTimeOffset At, IReadOnlyList<string> Failed,
             }
 
             var hasGoneDown = patched.Contains(target.Id) && IsDown(target);
-            var isWorse = target.Reason?.Code is UpdateWatch.StillWorse;
-            return failedBefore.Contains(target.Id) || isWorse || hasGoneDown || installed.Contains((target.Id, target.Source));
+            var isUnhealthy = target.Reason?.Code is UpdateWatch.StillUnhealthy;
+            return failedBefore.Contains(target.Id) || isUnhealthy || hasGoneDown || installed.Contains((target.Id, target.Source));
         }
     }
 

@@ -16,7 +16,7 @@ public sealed record RingRejection(string Machine, PackageVersion Version)
     /// <summary>Lists the updates of a ledger that speak against their versions.</summary>
     public static IEnumerable<RecordedOutcome> In(MachineUpdates ledger) => UpdateLedger.LaterOutcomes(ledger)
         .DistinctBy(recorded => recorded.Update)
-        .Where(recorded => recorded.Outcome is UpdateOutcome.RolledBack or UpdateOutcome.Worse || IsOfSomeProjects(recorded));
+        .Where(recorded => recorded.Outcome is UpdateOutcome.RolledBack or UpdateOutcome.Unhealthy || IsOfSomeProjects(recorded));
 
     /// <summary>Lists the versions of such an update. One that the machine has got again since is not among them.</summary>
     /// <param name="update">The update.</param>

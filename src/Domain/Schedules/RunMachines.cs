@@ -28,13 +28,13 @@ public static class RunMachines
 
     /// <summary>True for a target that is skipped as people have set it up, and so needs nobody.</summary>
     public static bool IsOnPurpose(RunTarget target) =>
-        target.Reason?.Code is "frozen" or "paused" or RunPlans.NotTestedYet or RunTargets.IsHost or JobCode.RestartPostponed
+        target.Reason?.Code is "frozen" or "paused" or RunPlans.NotTestedYet or RunTargets.IsHost or JobCode.RebootPostponed
         || IsNotAllowed(target);
 
     /// <summary>Says what a target has got whose installation has succeeded.</summary>
     public static TargetResult ResultOf(RunTarget succeeded) => succeeded switch
     {
-        { Outcome: UpdateOutcome.Worse } => TargetResult.Worse,
+        { Outcome: UpdateOutcome.Unhealthy } => TargetResult.Unhealthy,
         { Outcome: UpdateOutcome.RolledBack } => TargetResult.RolledBack,
         { Packages: not 0 } => TargetResult.Updated,
         { Held: > 0 } => TargetResult.Held,
@@ -68,7 +68,7 @@ public enum TargetResult
 {
     /// <summary>Updates, and it is worse since.</summary>
     [JsonStringEnumMemberName("worse")]
-    Worse,
+    Unhealthy,
 
     /// <summary>Updates that a person has rolled back since.</summary>
     [JsonStringEnumMemberName("rolled-back")]

@@ -27,7 +27,8 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
     public int OnlyHeld { get; init; }
 
     /// <summary>The number of those that have turned worse since.</summary>
-    public int Worse { get; init; }
+    [JsonPropertyName("worse")]
+    public int Unhealthy { get; init; }
 
     /// <summary>The number of those that a person has rolled back since.</summary>
     public int RolledBack { get; init; }
@@ -95,7 +96,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
             Succeeded = counts.GetValueOrDefault(TargetStatus.Succeeded),
             Updated = results.GetValueOrDefault(TargetResult.Updated),
             OnlyHeld = results.GetValueOrDefault(TargetResult.Held),
-            Worse = results.GetValueOrDefault(TargetResult.Worse),
+            Unhealthy = results.GetValueOrDefault(TargetResult.Unhealthy),
             RolledBack = results.GetValueOrDefault(TargetResult.RolledBack),
             Failed = counts.GetValueOrDefault(TargetStatus.Failed),
             Skipped = counts.GetValueOrDefault(TargetStatus.Skipped),
@@ -112,7 +113,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
         {
             if (run.Status is RunStatus.Starting)
             {
-                return run.Schedule.RestartsOldCode ? "waiting for installations and health checks to end" : "waiting for nodes to report";
+                return run.Schedule.RebootsOldCode ? "waiting for installations and health checks to end" : "waiting for nodes to report";
             }
 
             if (run.Reason is { } reason)
@@ -170,7 +171,7 @@ public sealed record RunSummary(JobId Id, RunStatus Status, DateTimeOffset Start
             (withoutUpdates.Count(target => target.WasRebooted), "rebooted"),
             (withoutUpdates.Count(target => !target.WasRebooted), "already up to date"),
             (held.Length, $"with {Wording.Count(held.Sum(target => target.Held), "update")} on hold"),
-            (results[TargetResult.Worse].Count(), "became unhealthy"),
+            (results[TargetResult.Unhealthy].Count(), "became unhealthy"),
             (results[TargetResult.RolledBack].Count(), "rolled back"),
         ];
         return parts.Where(part => part.Count > 0).Select(part => $"{part.Count} {part.Words}");

@@ -157,9 +157,9 @@ public static class RunTargets
 
         // A machine whose system is not known can still be restarted.
         var cannotPatch = schedule.Action is ScheduleAction.Reboot ? null : route.Refusal;
-        if (schedule.RestartsOldCode)
+        if (schedule.RebootsOldCode)
         {
-            cannotPatch = OldCodeRestarts.Refused(member);
+            cannotPatch = OldCodeReboots.Refused(member);
         }
 
         if (schedule.Action is not ScheduleAction.Reboot && machine.Guest is { } guest)
@@ -167,9 +167,9 @@ public static class RunTargets
             cannotPatch ??= GuestAgents.LeftOutOfRun(guest, changes: schedule.Action is not ScheduleAction.Check);
         }
 
-        var isWorse = schedule.Action is ScheduleAction.Check ? null : FollowUpProbes.WatchOf(machine)?.LeftAlone(member.Name);
+        var isUnhealthy = schedule.Action is ScheduleAction.Check ? null : FollowUpProbes.WatchOf(machine)?.LeftAlone(member.Name);
         var watchOnly = schedule.Action is ScheduleAction.Check ? null : machine.WatchOnly;
-        var refusal = watchOnly ?? NotAllowed(schedule, source, member) ?? isWorse ?? Unfit(schedule, machine) ?? cannotPatch;
+        var refusal = watchOnly ?? NotAllowed(schedule, source, member) ?? isUnhealthy ?? Unfit(schedule, machine) ?? cannotPatch;
         return target.Skip(refusal ?? NightlyRuns.RefuseOldAgent(schedule, member) ?? NightlyNodeRuns.RefuseOldAgent(schedule, member));
     }
 
@@ -207,7 +207,7 @@ public static class RunTargets
 
     private static bool IsMeant(Schedule schedule, FleetMember member)
     {
-        if (schedule.RestartsOldCode)
+        if (schedule.RebootsOldCode)
         {
             return !member.Target.IsHost && member.Rows[0].Facets?.Restart.NeedsWork is true;
         }

@@ -52,7 +52,7 @@ public static class RunWork
 
         var coversDowntime = order is { AcceptNewerVersions: true, Reboot: RebootPolicy.IfNeeded };
         NodeName[] withoutReboot =
-            [.. hosts.Where(host => coversDowntime && host.RebootOutlook is RestartOutlook.None).Select(host => host.Via.Node)];
+            [.. hosts.Where(host => coversDowntime && host.RebootOutlook is RebootOutlook.None).Select(host => host.Via.Node)];
         var scheduled = order with
         {
             ApprovedBy = run.AnsweredBy,
@@ -168,7 +168,7 @@ public static class RunWork
             return work.IsOfRelease() ? WorkKind.ReleasePlan : WorkKind.Check;
         }
 
-        return run.Schedule.Action is ScheduleAction.Reboot ? WorkKind.Restart : work;
+        return run.Schedule.Action is ScheduleAction.Reboot ? WorkKind.Reboot : work;
     }
 
     private static RunTarget EndedBy(RunTarget target, OperationRecord operation)
@@ -194,7 +194,7 @@ public static class RunWork
     /// <summary>True for work that has ended before it changed anything, and that a run counts as skipped.</summary>
     internal static bool IsUntried(OperationRecord operation) => operation.Status is OperationStatus.Cancelled
         || operation.Failure?.Code is JobCode.TooLate or JobCode.Locked or JobCode.HaMoving or JobCode.NeverRan
-            or OperationMachine.PlanChanged or RestartGates.NotReady or JobCode.WatchOnly or UpdatePolicies.RefusalCode
+            or OperationMachine.PlanChanged or RebootGates.NotReady or JobCode.WatchOnly or UpdatePolicies.RefusalCode
             or MinimumAge.RefusalCode;
 
     private static BatchTarget InBatch(RunTarget target)

@@ -101,10 +101,10 @@ public sealed record Schedule
 
     /// <summary>True when it restarts the machines with old code too, and each only if all in it comes back by itself.</summary>
     [JsonIgnore]
-    public bool RestartsOldCode => Patch.ChecksRestart;
+    public bool RebootsOldCode => Patch.ChecksRestart;
 
     /// <summary>
-    /// Whether a schedule with <see cref="RestartsOldCode"/> may reboot the server's own guest; null until somebody has decided. It is
+    /// Whether a schedule with <see cref="RebootsOldCode"/> may reboot the server's own guest; null until somebody has decided. It is
     /// read from the options, because a silo of an older release keeps those.
     /// </summary>
     [JsonIgnore]
@@ -159,7 +159,7 @@ public sealed record Schedule
         return this switch
         {
             _ when restart?.Code is FacetCode.Unbootable or FacetCode.KernelPinned => false,
-            { Action: ScheduleAction.Reboot } => isRequired || RestartsOldCode,
+            { Action: ScheduleAction.Reboot } => isRequired || RebootsOldCode,
             { IsExploitedOnly: false, Campaign.Reboot: RebootPolicy.Always } => true,
             { IsExploitedOnly: false, Campaign.Reboot: RebootPolicy.IfNeeded } => isRequired,
             _ => false,
@@ -167,7 +167,7 @@ public sealed record Schedule
     }
 
     /// <summary>True when its reboots wait until the other schedule has installed, so that their windows may overlap.</summary>
-    internal bool WaitsFor(Schedule other) => RestartsOldCode && other.Installs;
+    internal bool WaitsFor(Schedule other) => RebootsOldCode && other.Installs;
 
     /// <summary>Returns the local time of day at which its next window opens.</summary>
     public TimeOnly FindTimeOfDay(DateTimeOffset now) =>

@@ -113,7 +113,7 @@ public static class ScheduleChecks
             yield return "A check restarts nothing, so restart_services has no effect.";
         }
 
-        if (schedule is { RestartsOldCode: true, ApprovalLead: not null })
+        if (schedule is { RebootsOldCode: true, ApprovalLead: not null })
         {
             yield return "Its machines are chosen when it asks for approval. Restarts that a later update requires wait for the next run.";
         }

@@ -39,7 +39,7 @@ public sealed record ScheduleContext(ScheduleBook Book, Schedule Schedule, Right
         {
             if (Schedule.Clusters is [])
             {
-                return Owner!.Anywhere.HasFlag(Powers.Operate);
+                return Owner!.Anywhere.HasFlag(Permissions.Operate);
             }
 
             return Schedule.Clusters.Any(Allows);
@@ -57,5 +57,5 @@ public sealed record ScheduleContext(ScheduleBook Book, Schedule Schedule, Right
         return new("forbidden", $"The schedule's owner {Name} may not operate on {target.Name}.");
     }
 
-    private bool Allows(ClusterId cluster) => Owner?.On(cluster).HasFlag(Powers.Operate) is true;
+    private bool Allows(ClusterId cluster) => Owner?.On(cluster).HasFlag(Permissions.Operate) is true;
 }

@@ -109,7 +109,7 @@ public sealed class ScheduleOutlook(ScheduleBook book, GroupRules rules, IReadOn
 
     private Schedule[] ListSchedules(AgentRow row)
     {
-        var isDown = row.Facets is { Packages.Code: FacetCode.Worse } or { Applications.Code: FacetCode.Worse };
+        var isDown = row.Facets is { Packages.Code: FacetCode.Unhealthy } or { Applications.Code: FacetCode.Unhealthy };
         if (book.PausedBy is not null || isDown || row is not { UpdatePolicy: UpdatePolicy.Automatic, WatchOnly: false })
         {
             return [];

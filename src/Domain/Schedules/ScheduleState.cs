@@ -178,7 +178,7 @@ public sealed record RunTarget(string Id, string Name, NodeKey Via)
 
     /// <summary>Whether the plan expects a node to reboot; null without a forecast.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public RestartOutlook? RebootOutlook { get; init; }
+    public RebootOutlook? RebootOutlook { get; init; }
 
     /// <summary>True for a node that the run has rebooted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

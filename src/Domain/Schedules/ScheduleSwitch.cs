@@ -14,10 +14,10 @@ public sealed record ScheduleSwitch(string Name, ScheduleAction? Action)
     public static readonly ScheduleSwitch Nightly = new(NightlyRuns.Option, ScheduleAction.PatchGuests);
 
     /// <summary>Also reboots machines that use outdated libraries.</summary>
-    public static readonly ScheduleSwitch OldCode = new(OldCodeRestarts.Option, ScheduleAction.Reboot);
+    public static readonly ScheduleSwitch OldCode = new(OldCodeReboots.Option, ScheduleAction.Reboot);
 
     /// <summary>Also reboots the server's own guest.</summary>
-    public static readonly ScheduleSwitch RebootServer = new(OldCodeRestarts.ServerOption, ScheduleAction.Reboot) { IsOffered = true };
+    public static readonly ScheduleSwitch RebootServer = new(OldCodeReboots.ServerOption, ScheduleAction.Reboot) { IsOffered = true };
 
     /// <summary>Removes the kernels that apt no longer needs.</summary>
     public static readonly ScheduleSwitch RemoveOldKernels = new("remove_old_kernels", ScheduleAction.Campaign) { IsOffered = true };

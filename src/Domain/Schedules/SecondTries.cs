@@ -87,7 +87,7 @@ public static class SecondTries
         {
             { Status: TargetStatus.Skipped } => $"There was no second try for {fixes}. {second.Reason?.Message}".TrimEnd(),
             { Outcome: UpdateOutcome.RolledBack } => $"A second try with {fixes} was rolled back too. These are held as well.",
-            { Outcome: UpdateOutcome.Worse } => $"A second try with {fixes} has made it unhealthy.",
+            { Outcome: UpdateOutcome.Unhealthy } => $"A second try with {fixes} has made it unhealthy.",
             { Status: TargetStatus.Succeeded } => $"A second try could not install {fixes} without the held packages.",
             _ => $"A second try with {fixes} has failed. {second.Reason?.Message}".TrimEnd(),
         };
@@ -133,7 +133,7 @@ public static class SecondTries
     // Without the hold of its rollback, the same update would be tried again.
     private static string[] FixesLeft(OperationRecord update, IReadOnlyList<ExceptionRecord> holds, DateTimeOffset now)
     {
-        var own = PackageExceptions.For(holds, ExceptionTarget.Of(update), now);
+        var own = HoldRules.For(holds, ExceptionTarget.Of(update), now);
         if (!own.Any(hold => hold.Id.Value == update.Id.Value))
         {
             return [];

@@ -57,7 +57,7 @@ public sealed class Coverage
         sources = [.. ofKinds.Where(source => source.Guests is not [])];
 
         // After a yes, a schedule without the option is a person's choice.
-        var undecided = book.Schedules.Where(schedule => schedule is { RestartsOldCode: true, RebootsServer: null }).ToArray();
+        var undecided = book.Schedules.Where(schedule => schedule is { RebootsOldCode: true, RebootsServer: null }).ToArray();
         var mayAsk = undecided is not [] && AnswerTo(OfferNames.ServerReboot) is not true;
         servers = [.. guests.Where(member => mayAsk && isServer?.Invoke(member.Target) is true)];
         SkippingServer = [.. undecided.Where(schedule => RunTargets.Chosen(schedule, servers).Any())];

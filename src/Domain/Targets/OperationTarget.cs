@@ -39,7 +39,7 @@ public sealed partial record OperationTarget(
     /// <summary>The operation and job of a restart, ready to be queued.</summary>
     public OutboxEntry Reboot(JobId id, string? reason, int timeoutSeconds, int waitSeconds, string requestedBy, DateTimeOffset now) => new(
         Vmid is { } vmid ? new RebootGuest(id, timeoutSeconds, vmid) { WaitSeconds = waitSeconds } : new RebootHost(id, timeoutSeconds),
-        Record(id, WorkKind.Restart, requestedBy, now) with { Reason = reason },
+        Record(id, WorkKind.Reboot, requestedBy, now) with { Reason = reason },
         LastOutcome: null,
         Agent: null);
 

@@ -21,9 +21,9 @@ internal static class BootLedger
             return new(bootedAt, UnconfirmedAt: null);
         }
 
-        return new(known?.HealthyAt, watch?.IsWorse is false ? bootedAt : null);
+        return new(known?.HealthyAt, watch?.IsUnhealthy is false ? bootedAt : null);
     }
 
     /// <summary>True for a reboot, and for the checks after a node's reboot unless the guest was migrated live.</summary>
-    public static bool IsBoot(OperationRecord ended) => ended.Work is WorkKind.Restart || ended.Evidence?.HasBooted is true;
+    public static bool IsBoot(OperationRecord ended) => ended.Work is WorkKind.Reboot || ended.Evidence?.HasBooted is true;
 }

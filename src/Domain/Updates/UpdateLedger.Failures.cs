@@ -29,7 +29,7 @@ public static partial class UpdateLedger
         PatchState? known, PatchState summary, UpdateWatch? watch, OperationRecord ended, string source)
     {
         var outcomes = (known?.Outcomes ?? FromOlderData(known, ended)).ToList();
-        if (known?.Watch is { IsWorse: true } mark && watch is null)
+        if (known?.Watch is { IsUnhealthy: true } mark && watch is null)
         {
             foreach (var update in mark.Updates)
             {
@@ -71,7 +71,7 @@ public static partial class UpdateLedger
     // Data formats 1 to 3 have only the last failure. What its rollback has undone is in its hold.
     private static RecordedOutcome[] FromOlderData(PatchState? known, OperationRecord ended)
     {
-        if (FailedInstallOf(known) is not { IsOfRelease: false } failed || known!.Watch is { IsWorse: true })
+        if (FailedInstallOf(known) is not { IsOfRelease: false } failed || known!.Watch is { IsUnhealthy: true })
         {
             return [];
         }
@@ -129,7 +129,7 @@ public static partial class UpdateLedger
     private static RecordedOutcome? FailureOf(OperationRecord installation)
     {
         var outcome = OutcomeAtEnd(installation);
-        if (outcome is UpdateOutcome.Good or UpdateOutcome.Cancelled or UpdateOutcome.Worse)
+        if (outcome is UpdateOutcome.Good or UpdateOutcome.Cancelled or UpdateOutcome.Unhealthy)
         {
             return null;
         }

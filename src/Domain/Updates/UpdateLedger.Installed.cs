@@ -77,7 +77,7 @@ public static partial class UpdateLedger
 
     private static bool RunsNoOldCode(OperationRecord ended)
     {
-        if (ended.Work is WorkKind.Restart)
+        if (ended.Work is WorkKind.Reboot)
         {
             return ended.Status is OperationStatus.Succeeded;
         }

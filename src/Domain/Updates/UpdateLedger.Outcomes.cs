@@ -32,9 +32,9 @@ public static partial class UpdateLedger
             return UpdateOutcome.RolledBack;
         }
 
-        if (ended.Evidence?.LeavesWorse() is true)
+        if (ended.Evidence?.LeavesUnhealthy() is true)
         {
-            return UpdateOutcome.Worse;
+            return UpdateOutcome.Unhealthy;
         }
 
         if (ended.Status is OperationStatus.Succeeded)
@@ -67,7 +67,7 @@ public static partial class UpdateLedger
             from summary in ledger.All
             where summary.Watch is not null
             from update in summary.Watch!.Updates
-            select new RecordedOutcome(update, summary.Watch!.IsWorse ? UpdateOutcome.Worse : UpdateOutcome.Watching);
+            select new RecordedOutcome(update, summary.Watch!.IsUnhealthy ? UpdateOutcome.Unhealthy : UpdateOutcome.Watching);
         return [.. recorded[true], .. watched, .. recorded[false]];
     }
 
@@ -79,7 +79,7 @@ public static partial class UpdateLedger
     public static bool IsFailure(this UpdateOutcome outcome) => !outcome.IsInstalled() && outcome is not UpdateOutcome.Cancelled;
 
     /// <summary>True while probes may change the outcome. After that, only a rollback by hand does.</summary>
-    public static bool IsProbed(this UpdateOutcome outcome) => outcome is UpdateOutcome.Watching or UpdateOutcome.Worse;
+    public static bool IsProbed(this UpdateOutcome outcome) => outcome is UpdateOutcome.Watching or UpdateOutcome.Unhealthy;
 
     /// <summary>Finds the newest failure of a machine that has not ended; null when there is none.</summary>
     public static FailedPatch? OpenFailure(MachineUpdates ledger)
@@ -112,12 +112,12 @@ public static partial class UpdateLedger
     /// <summary>Lists what a rollback by hand takes back with some updates, for the ledger of their machine.</summary>
     public static UndoneUpdate[] Undoing(IEnumerable<OperationRecord> updates)
     {
-        var changing = updates.Where(update => update.Findings is { Packages: [_, ..] } || update.Evidence?.LeavesWorse() is true);
+        var changing = updates.Where(update => update.Findings is { Packages: [_, ..] } || update.Evidence?.LeavesUnhealthy() is true);
         return [.. changing.Take(MostOutcomes).Select(update => new UndoneUpdate(update.Id, SourceOf(update), ItemsUndone(update) ?? []))];
     }
 
     /// <summary>Names the update whose restore point is the last good one; null unless the machine is worse.</summary>
-    public static JobId? LastGoodBefore(MachineUpdates ledger) => ledger.Watch is { IsWorse: true } care ? care.Update : null;
+    public static JobId? LastGoodBefore(MachineUpdates ledger) => ledger.Watch is { IsUnhealthy: true } care ? care.Update : null;
 
     // An update that has failed may be watched too, for the services that it has restarted.
     private static UpdateOutcome Latest(UpdateOutcome atEnd, UpdateOutcome later) =>

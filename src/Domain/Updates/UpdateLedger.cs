@@ -74,7 +74,7 @@ public static partial class UpdateLedger
         }
 
         // Its host could only probe it from outside.
-        foreach (var worse in known.All.Where(before => before.Watch is { IsWorse: true } && updates.Of(before.Source)!.Watch is null))
+        foreach (var worse in known.All.Where(before => before.Watch is { IsUnhealthy: true } && updates.Of(before.Source)!.Watch is null))
         {
             var mark = worse.Watch! with { LookAt = rollback.ReportedAt ?? worse.Watch.LookAt };
             updates = updates.With(updates.Of(worse.Source)! with { Aftercare = mark });
@@ -136,7 +136,7 @@ public static partial class UpdateLedger
             { Work: WorkKind.Check or WorkKind.Rehearsal } => AfterCheck(known, ended),
             { Work: WorkKind.Rollback, Status: OperationStatus.Succeeded } => Unknown(ended) with { Applied = true },
             { Work: WorkKind.Revert, Evidence.Repair.Reverted: [_, ..] } => Unknown(ended) with { Applied = true, Failure = null },
-            { Work: WorkKind.Restart } => AfterRestart(known, ended),
+            { Work: WorkKind.Reboot } => AfterReboot(known, ended),
             _ => null,
         };
         var knownWatch = known?.Watch;
@@ -154,7 +154,7 @@ public static partial class UpdateLedger
         }
 
         summary = WithFailedService(summary, known, ended);
-        if (knownWatch is { IsWorse: true } && care is null)
+        if (knownWatch is { IsUnhealthy: true } && care is null)
         {
             summary = WellAgain(summary);
         }
@@ -369,7 +369,7 @@ public static partial class UpdateLedger
     }
 
     // That a restart is needed is old once there was one, or may have been one. That it is not needed any more has nobody seen.
-    private static PatchState? AfterRestart(PatchState? known, OperationRecord restart)
+    private static PatchState? AfterReboot(PatchState? known, OperationRecord restart)
     {
         if (restart.StartedAt is null || known is not { RebootRequired: true })
         {

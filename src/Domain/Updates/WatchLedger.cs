@@ -38,7 +38,7 @@ public static class WatchLedger
                 return AfterProbes(known, ended, ended.Evidence.StillFailing, now);
             }
 
-            var failed = ended.Evidence?.LeavesWorse() is true ? ended.Evidence.Failed : null;
+            var failed = ended.Evidence?.LeavesUnhealthy() is true ? ended.Evidence.Failed : null;
             return AfterProbes(known, ended, failed, now);
         }
 
@@ -54,7 +54,7 @@ public static class WatchLedger
         }
 
         // A version that its package did not start runs for the first time after a restart.
-        if (ended is { Work: WorkKind.Restart, Evidence: { } probed } && source is SourceName.Packages)
+        if (ended is { Work: WorkKind.Reboot, Evidence: { } probed } && source is SourceName.Packages)
         {
             var failed = probed is { StillFailing: [_, ..], InDoubt: false } ? probed.StillFailing : null;
             return AfterProbes(known, ended, failed, now);
@@ -107,7 +107,7 @@ public static class WatchLedger
             return AfterProbes(known is { IsRepairDue: true } ? known with { IsRepairDue = false } : known, revert, broken, now);
         }
 
-        if (known is not { IsWorse: true })
+        if (known is not { IsUnhealthy: true })
         {
             return known;
         }
@@ -154,7 +154,7 @@ public static class WatchLedger
     // The guest's own update is only blamed when a service fails that this update has restarted.
     private static UpdateWatch? AfterRun(UpdateWatch? known, OperationRecord check, IReadOnlyList<ProbeResult> failing, DateTimeOffset now)
     {
-        if (known is not null && (known.IsWorse || failing.Any(probe => known.Probes.Contains(probe.Name))))
+        if (known is not null && (known.IsUnhealthy || failing.Any(probe => known.Probes.Contains(probe.Name))))
         {
             return AfterProbes(known, check, failing, now);
         }
@@ -183,7 +183,7 @@ public static class WatchLedger
             var names = Names(known, failing.Select(probe => probe.Name));
             var cause = IsCause(known, work) ? Join(known!, work) : Of(work, now);
             var marked = cause with { LookAt = now + ShortestPause, Probes = names };
-            if (cause.IsWorse)
+            if (cause.IsUnhealthy)
             {
                 // This work has not looked at what was already failing, so it can't show that an outage is over.
                 return cause.IsStillServing ? Reassess(marked, failing) : marked;
@@ -203,7 +203,7 @@ public static class WatchLedger
             };
         }
 
-        if (known is { IsWorse: true })
+        if (known is { IsUnhealthy: true })
         {
             return Soon(known, now);
         }
@@ -224,7 +224,7 @@ public static class WatchLedger
     // True when probes that fail after some work are the fault of what was in question before it.
     private static bool IsCause(UpdateWatch? known, OperationRecord work)
     {
-        if (known is null || known.IsWorse)
+        if (known is null || known.IsUnhealthy)
         {
             return known is not null;
         }
@@ -260,14 +260,14 @@ public static class WatchLedger
         if (look is not { Status: OperationStatus.Succeeded, Evidence.StillFailing: { } failing })
         {
             // A guest that a person has stopped gets no second look. Its snapshot goes at its end.
-            var isGivenUp = !known.IsWorse && look.Failure?.Code is JobCode.ContainerNotRunning;
+            var isGivenUp = !known.IsUnhealthy && look.Failure?.Code is JobCode.ContainerNotRunning;
             return isGivenUp ? null : again;
         }
 
         if (failing is [])
         {
             // A look that was on its way when a further update ended does not stand for that one's second look.
-            return known.IsWorse || look.CreatedAt >= known.LookAt ? null : known;
+            return known.IsUnhealthy || look.CreatedAt >= known.LookAt ? null : known;
         }
 
         if (known.IsRepaired && failing.Any(probe => probe.Problem is not FollowUpComparison.JustStarted))
@@ -275,7 +275,7 @@ public static class WatchLedger
             return Reassess(known, failing) with { LookAt = now, IsRepaired = false, IsRepairDue = known.Repairs < MostRepairs };
         }
 
-        if (known.IsWorse)
+        if (known.IsUnhealthy)
         {
             return Reassess(again, failing);
         }
@@ -324,7 +324,7 @@ public static class WatchLedger
     private static bool WasRevertedInVain(OperationRecord update) =>
         update.Evidence?.Repair is { IsHealthy: false, Obstacle: null } repair && repair.Reverted.Count > 0;
 
-    private static UpdateWatch Soon(UpdateWatch known, DateTimeOffset now) => known.IsWorse ? known with { LookAt = now } : known;
+    private static UpdateWatch Soon(UpdateWatch known, DateTimeOffset now) => known.IsUnhealthy ? known with { LookAt = now } : known;
 
     private static string[] Names(UpdateWatch? known, IEnumerable<string> more) => [.. more.Union(known?.Probes ?? []).Take(MostProbes)];
 

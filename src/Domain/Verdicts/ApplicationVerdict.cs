@@ -13,7 +13,7 @@ public sealed record ApplicationFacts(IReadOnlyList<SourceFacts> Sources, Source
     public static ApplicationFacts NotLookedFor { get; } = new([], SourceSearch.NotSaid);
 
     /// <summary>What fails since an update of such a source; null when nothing does.</summary>
-    public string? Worse { get; init; }
+    public string? Unhealthy { get; init; }
 }
 
 /// <summary>What is known of one source beside packages.</summary>
@@ -60,9 +60,9 @@ public static class ApplicationVerdict
     /// <summary>Judges a machine's images and applications.</summary>
     public static Facet Of(ApplicationFacts facts)
     {
-        if (facts.Worse is { } problem)
+        if (facts.Unhealthy is { } problem)
         {
-            return new(FacetState.NeedsWork, FacetCode.Worse, "unhealthy since an update", Digests.Shorten(problem));
+            return new(FacetState.NeedsWork, FacetCode.Unhealthy, "unhealthy since an update", Digests.Shorten(problem));
         }
 
         var items = ItemsOf(facts);

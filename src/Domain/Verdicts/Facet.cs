@@ -44,13 +44,13 @@ public sealed record Facets(Facet Packages, Facet Restart, Facet Release)
     {
         get
         {
-            var worst = Worse(Worse(Packages.State, Applications.State), Worse(Restart.State, Release.State));
-            worst = Worse(worst, Vulnerabilities.State);
+            var worst = Worst(Worst(Packages.State, Applications.State), Worst(Restart.State, Release.State));
+            worst = Worst(worst, Vulnerabilities.State);
             return worst < FacetState.Fine ? FacetState.Unknown : worst;
         }
     }
 
-    private static FacetState Worse(FacetState one, FacetState other) => one > other ? one : other;
+    private static FacetState Worst(FacetState one, FacetState other) => one > other ? one : other;
 }
 
 /// <summary>The state of a facet, from the best to the worst. A verdict is one of the last four.</summary>

@@ -34,7 +34,7 @@ public static class FacetCode
 
     /// <summary>The facet Packages or Applications needs work: an update has left the machine worse.</summary>
     /// <remarks>Repair what the probes name, the service that did not start, or the container that is unhealthy.</remarks>
-    public const string Worse = "worse";
+    public const string Unhealthy = "worse";
 
     /// <summary>
     /// The facet Applications is fine: each image is the newest build of its tag, and each application has its newest version.

@@ -48,7 +48,7 @@ public sealed record PackageFacts(int? Pending, string? WhyUnknown = null)
     public IReadOnlyList<Refusal> Gaps { get; init; } = [];
 
     /// <summary>What fails since an update; null when nothing does.</summary>
-    public string? Worse { get; init; }
+    public string? Unhealthy { get; init; }
 }
 
 /// <summary>What runs on a machine.</summary>

@@ -44,9 +44,9 @@ public static class MachineVerdict
     private static Facet OfPackages(PackageFacts facts, Facet release)
     {
         var gaps = facts.Gaps is [] ? null : string.Join(' ', facts.Gaps.Select(gap => gap.Message));
-        if (facts.Worse is { } problem)
+        if (facts.Unhealthy is { } problem)
         {
-            return new(FacetState.NeedsWork, FacetCode.Worse, "unhealthy since an update", problem);
+            return new(FacetState.NeedsWork, FacetCode.Unhealthy, "unhealthy since an update", problem);
         }
 
         if (facts is { Pending: > 0, IsBeforeFirstCheck: true })

@@ -26,7 +26,7 @@ public static class AcceptedRisks
             return new(known, null);
         }
 
-        var others = Shown(known, Sight.All, now).Where(other => other != before).ToList();
+        var others = Shown(known, ClusterScope.All, now).Where(other => other != before).ToList();
         if (others.Count >= MaxCount)
         {
             var first = others.MinBy(other => other.Until)!;
@@ -52,6 +52,6 @@ public static class AcceptedRisks
         known.FirstOrDefault(risk => risk.Cve == cve && risk.AgentId == agentId);
 
     /// <summary>Those that somebody sees. One for all machines is for that person's machines too.</summary>
-    public static IEnumerable<AcceptedRisk> Shown(IReadOnlyList<AcceptedRisk> known, Sight sight, DateTimeOffset now) =>
-        known.Where(risk => now - risk.Until <= EndedKept && (risk.Cluster is not { } cluster || sight.Sees(cluster)));
+    public static IEnumerable<AcceptedRisk> Shown(IReadOnlyList<AcceptedRisk> known, ClusterScope clusterScope, DateTimeOffset now) =>
+        known.Where(risk => now - risk.Until <= EndedKept && (risk.Cluster is not { } cluster || clusterScope.Sees(cluster)));
 }

@@ -37,7 +37,8 @@ public static class FindingMerging
     /// clusters, so that an empty page can't pass for a healthy fleet.
     /// </summary>
     public static (FleetFindings Page, int Total) GetPage(
-        AdvisoryBook book, IReadOnlyList<ClusterHoles> clusters, HeldFixes holds, FixQuery query, Sight updatable, DateTimeOffset now)
+        AdvisoryBook book, IReadOnlyList<ClusterHoles> clusters, HeldFixes holds, FixQuery query, ClusterScope updatable,
+        DateTimeOffset now)
     {
         var updates = ListUpdates(clusters, holds);
         var matching = Array.FindAll(updates, query.Matches);

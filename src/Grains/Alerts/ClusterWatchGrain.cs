@@ -122,7 +122,7 @@ internal sealed partial class ClusterWatchGrain(
             .. search.Campaigns.Select(alerts.OfCampaign).OfType<Alert>(),
             .. search.Campaigns.Select(alerts.OfHeldHost).OfType<Alert>(),
             .. search.Campaigns.Select(campaign => alerts.OfPaused(campaign, search.Now)).OfType<Alert>(),
-            .. alerts.OfWorse(),
+            .. alerts.OfUnhealthy(),
             .. alerts.OfNextBoots(search.Holds, search.Groups.Rules, search.Campaigns, search.Now),
             .. failures.Select(alert => UndoneAlerts.WithHolds(alert, search.Holds, search.Now)),
             .. alerts.NoLongerQuiet(search.Open, search.Now),
@@ -213,7 +213,7 @@ internal sealed partial class ClusterWatchGrain(
             return new(book, [], lastRuns, search.Now);
         }
 
-        foreach (var schedule in book.Schedules.Where(schedule => schedule.RestartsOldCode))
+        foreach (var schedule in book.Schedules.Where(schedule => schedule.RebootsOldCode))
         {
             var runs = GrainFactory.RunsOf(schedule);
             var ended = (await runs.Runs(RunsAsked)).FirstOrDefault(run => run is { EndedAt: not null, Total: > 0 });

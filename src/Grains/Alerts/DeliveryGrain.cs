@@ -249,7 +249,7 @@ internal sealed partial class DeliveryGrain(
     }
 
     private async Task<bool> IsFleetRead() =>
-        clock.GetElapsedTime(activated) > FleetAlerts.WaitForUnread || !await GrainFactory.HasUnreadNode(Sight.All);
+        clock.GetElapsedTime(activated) > FleetAlerts.WaitForUnread || !await GrainFactory.HasUnreadNode(ClusterScope.All);
 
     private async Task Send(StoredTarget target)
     {

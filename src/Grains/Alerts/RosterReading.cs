@@ -5,9 +5,9 @@ using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Alerts;
@@ -18,13 +18,13 @@ internal static class RosterReading
     private const int AtOnce = 50;
 
     /// <summary>The roster of each cluster and machine outside Proxmox VE that somebody sees.</summary>
-    public static async Task<IReadOnlyList<Roster>> ReadRosters(this IGrainFactory grains, Sight sight, DateTimeOffset now)
+    public static async Task<IReadOnlyList<Roster>> ReadRosters(this IGrainFactory grains, ClusterScope clusterScope, DateTimeOffset now)
     {
         var rules = await grains.ReadGroups();
         var settings = await grains.Alerting().Get();
-        var exceptions = await grains.GetGrain<IPackageExceptionsGrain>(0).All();
+        var exceptions = await grains.GetGrain<IHoldsGrain>(0).All();
         var holds = exceptions.ToLookup(hold => hold.Target.Cluster);
-        var seen = await grains.SeenClusters(sight);
+        var seen = await grains.SeenClusters(clusterScope);
         var rosters = new List<Roster>();
         foreach (var clusters in seen.Chunk(AtOnce))
         {
@@ -55,7 +55,7 @@ internal static class RosterReading
     private static async Task<ClusterView> ApplyPolicyOfVm(this IGrainFactory grains, ClusterView cluster)
     {
         if (!cluster.Id.IsMachine || cluster.Nodes is not [{ Agent: { } agent, Host.SmbiosUuid: not null } node]
-            || await grains.Find(agent.Value, Sight.All) is not [{ Policy: UpdatePolicy.Ignored }])
+            || await grains.Find(agent.Value, ClusterScope.All) is not [{ Policy: UpdatePolicy.Ignored }])
         {
             return cluster;
         }
@@ -84,7 +84,7 @@ internal static class RosterReading
             return groups;
         }
 
-        var found = await grains.Find(agent.Value, Sight.All);
+        var found = await grains.Find(agent.Value, ClusterScope.All);
         if (found is [var machine])
         {
             groups[machine.Id] = await grains.GroupsOf(rules, machine);

@@ -31,7 +31,7 @@ internal sealed class TargetReports(IGrainFactory grains, IReadOnlyList<Notifica
         var waitSeconds = rules.Min(rule => rule.WaitSeconds ?? NotificationRule.UsualWaitSeconds);
         var named = nights.SelectMany(night => night.Runs).SelectMany(run => run.Targets).Select(target => target.Id).ToHashSet();
         var coversAll = rules.Any(rule => rule is { Clusters: null or [], Groups: null or [] });
-        var results = await grains.ReadResults(Sight.All, row => coversAll || named.Contains(row.Id));
+        var results = await grains.ReadResults(ClusterScope.All, row => coversAll || named.Contains(row.Id));
 
         // Even without a wait, the alert of a night's last failure only arrives with the next search.
         var grace = TimeSpan.FromSeconds(Math.Max(2 * waitSeconds, NotificationRule.UsualWaitSeconds));
@@ -42,7 +42,7 @@ internal sealed class TargetReports(IGrainFactory grains, IReadOnlyList<Notifica
     public async Task<Message> ReadDigest(string id, DateTimeOffset from, IAlertLog log, IComplianceHistory history)
     {
         var rule = rules.Single();
-        var rosters = await grains.ReadRosters(Sight.All, now);
+        var rosters = await grains.ReadRosters(ClusterScope.All, now);
         var machines = rosters
             .SelectMany(roster => roster.Machines.Where(machine => rule.Covers(roster.Cluster, machine.Groups)))
             .DistinctBy(machine => machine.Id)
@@ -54,7 +54,7 @@ internal sealed class TargetReports(IGrainFactory grains, IReadOnlyList<Notifica
             nights.Add(Limit(await grains.ReadRuns(night)));
         }
 
-        var results = await grains.ReadResults(Sight.All, row => machines.ContainsKey(row.Id));
+        var results = await grains.ReadResults(ClusterScope.All, row => machines.ContainsKey(row.Id));
         var runs = nights.SelectMany(night => night).SelectMany(run => run.Targets, (run, target) => (target.Id, run))
             .ToLookup(entry => entry.Id, entry => entry.run);
         var installs = await history.Installs(new(from, now, null, null, int.MaxValue), withPackages: false);

@@ -96,7 +96,7 @@ internal sealed class ThroughProxmox(IGrainFactory grains, TimeProvider clock)
         ClusterView? cluster = null;
         if (ClusterId.TryParse(named, null, out var id))
         {
-            cluster = await grains.ReadCluster(id, Sight.All);
+            cluster = await grains.ReadCluster(id, ClusterScope.All);
         }
 
         var online = (cluster?.Nodes ?? []).Where(node => node.Status is NodeStatus.Online).ToArray();

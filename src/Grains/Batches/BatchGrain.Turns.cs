@@ -81,7 +81,7 @@ internal sealed partial class BatchGrain
         var ofGroups = await GrainFactory.AskForTurn(rules, id.Value, DependencyTurns.SortTickets(stored.State, order, tickets));
         var forTurns = BatchSources.Waits(stored.State, statuses, ofGroups);
         Turns.AddWaits(stored.State, order, forTurns, unready.Keys);
-        forTurns = CheckedRestarts.PutServerLast(stored.State, statuses, forTurns, rebootsOfServer, unready.Keys);
+        forTurns = CheckedReboots.PutServerLast(stored.State, statuses, forTurns, rebootsOfServer, unready.Keys);
         waits = WithUnready(forTurns);
         await ShowAlone();
         if (tickets is [] && !BatchMachine.HasWaiting(stored.State))

@@ -276,9 +276,9 @@ internal sealed partial class BatchGrain(
             }
 
             var entry = await Prepare(stored.State, target, found);
-            if (!entry.IsRefused && entry.Value.Operation.Work is WorkKind.Restart)
+            if (!entry.IsRefused && entry.Value.Operation.Work is WorkKind.Reboot)
             {
-                var (isKnown, refusal) = await TryRestart(entry.Value);
+                var (isKnown, refusal) = await TryReboot(entry.Value);
                 return (target.Operation, isKnown, refusal);
             }
 
@@ -294,14 +294,14 @@ internal sealed partial class BatchGrain(
     // Neither target nor refusal: a host that can't be read just now may have it. One that became readable meanwhile is asked once more.
     private async Task<(Target? Found, Refusal? Gone)> Find(BatchTarget target)
     {
-        if (await GrainFactory.Find(target.AgentId, Sight.All) is [var found])
+        if (await GrainFactory.Find(target.AgentId, ClusterScope.All) is [var found])
         {
             return (found, null);
         }
 
         var unread = target is { Vmid: not null, Cluster: { } cluster }
             && await GrainFactory.GetGrain<IClusterGrain>(cluster.Value).HasUnreadNode();
-        return unread || await GrainFactory.Find(target.AgentId, Sight.All) is [_]
+        return unread || await GrainFactory.Find(target.AgentId, ClusterScope.All) is [_]
             ? (null, null)
             : (null, new("not-found", $"There is no host or guest '{target.AgentId}' any more."));
     }
@@ -318,7 +318,7 @@ internal sealed partial class BatchGrain(
             }
 
             var scopes = (await GrainFactory.GetGrain<IGroupsGrain>(0).All()).Protections;
-            return CheckedRestarts.Of(restart.Value, found, scopes, target.Groups ?? [], rebootsOfServer.Contains(target.Operation));
+            return CheckedReboots.Of(restart.Value, found, scopes, target.Groups ?? [], rebootsOfServer.Contains(target.Operation));
         }
 
         // A person may update a machine that is worse, to fix it. If that has not helped, nothing more is installed on top.

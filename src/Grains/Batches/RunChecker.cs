@@ -240,7 +240,7 @@ internal sealed class RunChecker(
         // A guest that its own update has marked has its own alert and checks. The cluster's copy of that mark may be a moment behind.
         var ledger = await grains.ReadLedger(NodeOf(guest), guest.Target.Guest?.Vmid);
         var mayBeBooting = changed!.ContainsKey(guest.Target.Id);
-        if (ledger.Watch is { IsWorse: true } || !(RunCheckJobs.CanCheck(guest) || mayBeBooting) || await HasOtherWork(batch, guest))
+        if (ledger.Watch is { IsUnhealthy: true } || !(RunCheckJobs.CanCheck(guest) || mayBeBooting) || await HasOtherWork(batch, guest))
         {
             return null;
         }
@@ -269,7 +269,7 @@ internal sealed class RunChecker(
     // The names of the machines that the batch has changed, by their ids.
     private async Task<Dictionary<string, string>> ReadChanged(BatchState batch)
     {
-        var kind = batch.Work is WorkKind.Restart ? OperationKind.Reboot : OperationKind.Patch;
+        var kind = batch.Work is WorkKind.Reboot ? OperationKind.Reboot : OperationKind.Patch;
         var tasks = (await history.List(new(kind, 0, BatchState.MaxTargets) { Batch = batch.Id })).Operations;
         if (batch.Alone is not null && await history.Find(batch.Alone.Id.Value) is { } alone)
         {

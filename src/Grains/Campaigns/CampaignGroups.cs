@@ -3,8 +3,8 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -42,7 +42,7 @@ internal sealed class CampaignGroups(ClusterId cluster, IGrainFactory grains)
         var nodes = new List<NodePicture>();
         foreach (var node in picture.Nodes)
         {
-            var own = await grains.ExceptionsFor(new(cluster, null, node.Node));
+            var own = await grains.HoldsFor(new(cluster, null, node.Node));
             var groups = members.Where(member => member.Target.Id == node.Agent?.Value).SelectMany(member => member.Groups);
             nodes.Add(node with { Holds = [.. own.Select(hold => hold.ToApplied()), .. rules.Holds(groups)] });
         }

@@ -28,17 +28,17 @@ internal sealed class CampaignProbes(ClusterId cluster, IGrainFactory grains)
         return GuestProbes.Take(campaign, probes, now);
     }
 
-    private async Task<GuestProbe> Of(CampaignState campaign, RestartProbes due, ProbedGuest guest, DateTimeOffset now)
+    private async Task<GuestProbe> Of(CampaignState campaign, RebootProbes due, ProbedGuest guest, DateTimeOffset now)
     {
         var isBefore = campaign.Probing!.Stage is ProbingStage.Before;
         var id = isBefore ? due.IdBefore(guest.Vmid) : due.IdAfter(guest.Vmid);
         var known = new GuestProbe(guest, await grains.GetGrain<IOperationGrain>(id.Value).Get(), null);
-        if ((known.Task is not null && !known.IsWorse) || await Find(guest.Vmid) is not { } target)
+        if ((known.Task is not null && !known.IsUnhealthy) || await Find(guest.Vmid) is not { } target)
         {
             return known;
         }
 
-        if (known.IsWorse)
+        if (known.IsUnhealthy)
         {
             var rules = await grains.ReadGroups();
             return known with { Groups = [.. (await grains.GroupsOf(rules, target)).Select(rules.Find).OfType<Group>()] };
@@ -76,6 +76,6 @@ internal sealed class CampaignProbes(ClusterId cluster, IGrainFactory grains)
         }
 
         // The agent inside a VM is known only to the whole fleet.
-        return await grains.Find(guest.Id, Sight.All) is [var whole] ? await grains.Inside(whole) : guest;
+        return await grains.Find(guest.Id, ClusterScope.All) is [var whole] ? await grains.Inside(whole) : guest;
     }
 }

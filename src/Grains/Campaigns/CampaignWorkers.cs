@@ -124,7 +124,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
         }
 
         var entry = CampaignJobs.Of(cluster, campaign, work, picture, now);
-        if (await grains.Find(entry.Operation.Target, Sight.All) is not [var guest])
+        if (await grains.Find(entry.Operation.Target, ClusterScope.All) is not [var guest])
         {
             return;
         }
@@ -251,7 +251,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
             return;
         }
 
-        var view = await grains.ReadCluster(cluster, Sight.All);
+        var view = await grains.ReadCluster(cluster, ClusterScope.All);
         var node = view?.Nodes.FirstOrDefault(one => one.Name == work.Via);
         var selected = (node?.Guests ?? []).Where(guest => GuestPatches.IsMeant(campaign.Order!, guest));
         if (retries.Start(selected.Select(guest => new Target(cluster, view!.Name, node!, guest))))
@@ -293,7 +293,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
             BatchStep.Refused, new(LeftOut, GuestPatches.WhyNot(guest)))
             : guest.Target == GuestIds.Of(cluster, guest.Type, guest.Vmid)
             ? new(operation, guest.Target, cluster, guest.Vmid, null, BatchStep.Waiting, null)
-            : await grains.Find(guest.Target!, Sight.All) is [var machine]
+            : await grains.Find(guest.Target!, ClusterScope.All) is [var machine]
                 ? TargetInVm(operation, guest, machine)
                 : new(operation, guest.Target!, null, null, null, BatchStep.Refused, new("not-found", $"The agent inside VM {guest.Vmid} is not known any more."));
     }
@@ -352,7 +352,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
         var operation = await grains.GetGrain<IOperationGrain>(target.Operation.Value).Get();
         if (operation is null)
         {
-            var found = await grains.Find(target.AgentId, Sight.All);
+            var found = await grains.Find(target.AgentId, ClusterScope.All);
             var name = found is [var known] ? known.Guest?.Name ?? known.Node.Name.Value : target.AgentId;
             var refusal = target.Refusal ?? new("cancelled", "Its update was cancelled.");
             return (UpdateOutcome.Failed, new(target.AgentId, name, refusal.Code, $"{name}: {refusal.Message}", null));
@@ -367,7 +367,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
         return outcome switch
         {
-            UpdateOutcome.Worse => (outcome, Failed(JobCode.ProbeFailed, $"failed its health checks after its update. {ledger.Watch?.Problem}")),
+            UpdateOutcome.Unhealthy => (outcome, Failed(JobCode.ProbeFailed, $"failed its health checks after its update. {ledger.Watch?.Problem}")),
             UpdateOutcome.RolledBack => (outcome, Failed(JobCode.RolledBack, "was rolled back after its update.")),
             _ when outcome.IsInstalled() => (outcome, null),
             _ => (outcome, Failed("cancelled", "has not finished its update.")),

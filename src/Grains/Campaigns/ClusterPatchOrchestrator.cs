@@ -82,7 +82,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         }
 
         var forecast = await Groups.Forecast(order);
-        return forecast.Into(plan.With(await GrainFactory.ReadCluster(Id, Sight.All)));
+        return forecast.Into(plan.With(await GrainFactory.ReadCluster(Id, ClusterScope.All)));
     }
 
     public async Task<Outcome<CampaignState>> Start(JobId id, CampaignOrder order)
@@ -397,7 +397,7 @@ internal sealed partial class ClusterPatchOrchestrator(
         IReadOnlyList<GateResult> gates;
         try
         {
-            gates = await new RestartDependencies(GrainFactory, clock).Before(Id, campaign, picture);
+            gates = await new RebootDependencies(GrainFactory, clock).Before(Id, campaign, picture);
             if (campaign.Order!.ByHand)
             {
                 gates = [.. gates, await GrainFactory.LookBeforeHandOver(new(Id, campaign.Current!.Node))];

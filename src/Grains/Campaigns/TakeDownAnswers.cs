@@ -58,7 +58,7 @@ public static class TakeDownAnswers
         picture = await grains.AwaitReports(cluster, picture, picture.Nodes, takenDown: null, clock);
         var gates = Gates.BeforeRevert(campaign, node, picture, clock.GetUtcNow());
         const string Why = "A revert restarts Proxmox's services, so it needs quorum and healthy HA.";
-        return gates.Hold() ? null : new(RestartGates.NotReady, $"Nothing was reverted. {gates.Reasons()} {Why}");
+        return gates.Hold() ? null : new(RebootGates.NotReady, $"Nothing was reverted. {gates.Reasons()} {Why}");
     }
 
     /// <summary>Has a node report now; null when it does not within <see cref="MaxWait"/>.</summary>

@@ -44,7 +44,7 @@ public enum ChangeKind
     Batch = 6,
 
     /// <summary>The package exceptions.</summary>
-    Exceptions = 7,
+    Holds = 7,
 
     /// <summary>The scripts that people have added.</summary>
     Scripts = 8,

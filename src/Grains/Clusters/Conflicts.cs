@@ -31,7 +31,7 @@ public static class Conflicts
             {
                 WorkType.Campaign => await grains.GetGrain<IClusterPatchOrchestrator>(cluster).Get() is { Id: not null, IsOver: false },
                 WorkType.AgentUpgrade => await grains.GetGrain<IAgentUpgradesGrain>(cluster).IsUnderWay(),
-                WorkType.Restart => (await grains.LookForOtherRestarts(host, id, clock)).Verdict is not GateVerdict.Pass,
+                WorkType.Restart => (await grains.LookForOtherReboots(host, id, clock)).Verdict is not GateVerdict.Pass,
                 _ => throw new NotSupportedException($"Nothing looks for {conflict.Present} in a cluster."),
             };
             if (isPresent)

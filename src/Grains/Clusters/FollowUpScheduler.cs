@@ -93,7 +93,7 @@ internal sealed partial class FollowUpScheduler(
     {
         try
         {
-            if (await grains.Find(id, Sight.All) is not [var target])
+            if (await grains.Find(id, ClusterScope.All) is not [var target])
             {
                 return;
             }

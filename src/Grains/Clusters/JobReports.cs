@@ -79,7 +79,7 @@ public static class JobReports
     {
         var neverBegan = ended is { StartedAt: null, Status: OperationStatus.Failed or OperationStatus.Cancelled };
         if (ended is not { Work: WorkKind.Rollback, Type: GuestType.Qemu } || neverBegan
-            || await grains.Find(ended.Target, Sight.All) is not [var vm]
+            || await grains.Find(ended.Target, ClusterScope.All) is not [var vm]
             || await grains.Inside(vm) is not { Machine: not null } machine)
         {
             return;

@@ -44,7 +44,7 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IFindingHistor
     public async Task<Outcome<ComplianceReport>> Report(ComplianceQuery query)
     {
         var now = clock.GetUtcNow();
-        var sight = new Sight(query.Clusters?.Select(id => ClusterId.Parse(id)).ToHashSet());
+        var clusterScope = new ClusterScope(query.Clusters?.Select(id => ClusterId.Parse(id)).ToHashSet());
         IReadOnlyList<Roster> rosters;
         if (query.At < now)
         {
@@ -54,13 +54,13 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IFindingHistor
                 return new Refusal("not-recorded", "day: nothing was recorded up to that day. Choose a later one.");
             }
 
-            rosters = await WithNames(rosters, sight);
+            rosters = await WithNames(rosters, clusterScope);
         }
         else
         {
             query = query with { At = now };
             var stored = (await history.Rosters(DateOnly.MaxValue, query.Clusters)).ToDictionary(roster => roster.Cluster);
-            var current = await GrainFactory.ReadRosters(sight, now);
+            var current = await GrainFactory.ReadRosters(clusterScope, now);
             rosters = [.. current.Select(roster => roster.After(stored.GetValueOrDefault(roster.Cluster), now))];
         }
 
@@ -111,14 +111,14 @@ internal sealed class ComplianceGrain(IComplianceHistory history, IFindingHistor
     }
 
     // Earlier releases kept no name of a cluster: it gets today's.
-    private async Task<IReadOnlyList<Roster>> WithNames(IReadOnlyList<Roster> rosters, Sight sight)
+    private async Task<IReadOnlyList<Roster>> WithNames(IReadOnlyList<Roster> rosters, ClusterScope clusterScope)
     {
         if (rosters.All(roster => roster.Name is not null || roster.Cluster.IsMachine))
         {
             return rosters;
         }
 
-        var names = (await GrainFactory.ReadClusters(sight)).ToDictionary(cluster => cluster.Id, cluster => cluster.Name);
+        var names = (await GrainFactory.ReadClusters(clusterScope)).ToDictionary(cluster => cluster.Id, cluster => cluster.Name);
         return [.. rosters.Select(roster => roster with { Name = roster.Name ?? names.GetValueOrDefault(roster.Cluster) })];
     }
 

@@ -15,14 +15,14 @@ public static class FindingReading
         grains.AskEach(part, (_, cluster, links) => cluster.SumHoles(links));
 
     /// <summary>The open vulnerabilities of all that somebody sees, in any number of parts.</summary>
-    public static async Task<ClusterHoles[]> SumHoles(this IGrainFactory grains, Sight sight)
+    public static async Task<ClusterHoles[]> SumHoles(this IGrainFactory grains, ClusterScope clusterScope)
     {
-        if (await FleetParts.OfAll(grains, sight) is { } whole)
+        if (await FleetParts.OfAll(grains, clusterScope) is { } whole)
         {
             return await whole.Holes();
         }
 
-        var seen = await grains.SeenClusters(sight);
+        var seen = await grains.SeenClusters(clusterScope);
         if (await FleetParts.Of(grains, seen) is { } parts && await grains.AreAllSilosUpgraded())
         {
             return await parts.Holes();

@@ -45,9 +45,9 @@ public sealed class FleetParts(IGrainFactory grains, IReadOnlyList<ClusterId> id
     }
 
     /// <summary>Finds the silos of the whole fleet. Null when it is small, for somebody who sees a part, and during an upgrade.</summary>
-    public static async Task<FleetParts?> OfAll(IGrainFactory grains, Sight sight)
+    public static async Task<FleetParts?> OfAll(IGrainFactory grains, ClusterScope clusterScope)
     {
-        if (sight != Sight.All || !await grains.AreAllSilosUpgraded() || await grains.Links().Layout() is not { } all)
+        if (clusterScope != ClusterScope.All || !await grains.AreAllSilosUpgraded() || await grains.Links().Layout() is not { } all)
         {
             return null;
         }

@@ -14,24 +14,24 @@ namespace NannyOrleans.Grains.Fleet;
 public static class FleetReading
 {
     /// <summary>The topology of all clusters and machines that somebody may see.</summary>
-    public static async Task<Topology> ReadTopology(this IGrainFactory grains, Sight sight) =>
-        await grains.ReadPart(await grains.SeenClusters(sight));
+    public static async Task<Topology> ReadTopology(this IGrainFactory grains, ClusterScope clusterScope) =>
+        await grains.ReadPart(await grains.SeenClusters(clusterScope));
 
     /// <summary>The topology of some clusters and machines, with the machines inside them and the clusters around them.</summary>
     public static async Task<Topology> ReadRelated(this IGrainFactory grains, IEnumerable<ClusterId> clusters) =>
         await grains.ReadPart(await grains.Links().WithRelated([.. clusters]));
 
     /// <summary>Names all clusters, by name and then id.</summary>
-    public static async Task<IReadOnlyList<ClusterBrief>> ReadClusters(this IGrainFactory grains, Sight sight)
+    public static async Task<IReadOnlyList<ClusterBrief>> ReadClusters(this IGrainFactory grains, ClusterScope clusterScope)
     {
         IEnumerable<ClusterBrief> clusters;
-        if (await FleetParts.OfAll(grains, sight) is { } parts)
+        if (await FleetParts.OfAll(grains, clusterScope) is { } parts)
         {
             clusters = await parts.Briefs();
         }
         else
         {
-            var ids = await grains.SeenClusters(sight);
+            var ids = await grains.SeenClusters(clusterScope);
             clusters = (await grains.ReadOverviews(ids.Where(id => !id.IsMachine))).Select(cluster => cluster.Brief);
         }
 
@@ -43,21 +43,21 @@ public static class FleetReading
         Task.WhenAll(ids.Select(id => grains.Cluster(id).Overview()));
 
     /// <summary>All clusters and machines in a few numbers.</summary>
-    public static async Task<FleetSummary> ReadSummary(this IGrainFactory grains, Sight sight)
+    public static async Task<FleetSummary> ReadSummary(this IGrainFactory grains, ClusterScope clusterScope)
     {
-        if (await FleetParts.OfAll(grains, sight) is { } all)
+        if (await FleetParts.OfAll(grains, clusterScope) is { } all)
         {
             return await all.Summary();
         }
 
-        var ids = await grains.SeenClusters(sight);
+        var ids = await grains.SeenClusters(clusterScope);
         return await FleetParts.Of(grains, ids) is { } parts ? await parts.Summary() : FleetSummary.Of(await grains.ReadOverviews(ids));
     }
 
     /// <summary>One Proxmox VE cluster; null when there is none of this id.</summary>
-    public static async Task<ClusterView?> ReadCluster(this IGrainFactory grains, ClusterId id, Sight sight)
+    public static async Task<ClusterView?> ReadCluster(this IGrainFactory grains, ClusterId id, ClusterScope clusterScope)
     {
-        var isThere = !id.IsMachine && sight.Sees(id) && (await grains.GetGrain<IFleetGrain>(0).Clusters()).Contains(id);
+        var isThere = !id.IsMachine && clusterScope.Sees(id) && (await grains.GetGrain<IFleetGrain>(0).Clusters()).Contains(id);
         return isThere ? await grains.ReadView(id) : null;
     }
 
@@ -69,10 +69,10 @@ public static class FleetReading
     }
 
     /// <summary>All things that a person's text may mean. For an id, only its own cluster or machine is asked.</summary>
-    public static async Task<IReadOnlyList<Target>> Find(this IGrainFactory grains, string text, Sight sight)
+    public static async Task<IReadOnlyList<Target>> Find(this IGrainFactory grains, string text, ClusterScope clusterScope)
     {
         // No agent is inside a container, so not even the links are needed.
-        if (Targets.ContainerOf(text) is { } container && sight.Sees(container.Cluster)
+        if (Targets.ContainerOf(text) is { } container && clusterScope.Sees(container.Cluster)
             && await grains.Cluster(container.Cluster).Find(text, machines: null) is [{ Guest.DeletedAt: null } named] && named.Id == text)
         {
             return [named];
@@ -80,27 +80,27 @@ public static class FleetReading
 
         if (Targets.ClusterOf(text) is { } cluster)
         {
-            return await grains.FindIn(sight.Sees(cluster) ? [cluster] : [], text);
+            return await grains.FindIn(clusterScope.Sees(cluster) ? [cluster] : [], text);
         }
 
         if (AgentId.TryParse(text, null, out var agent) && await grains.Links().HomeOf(agent) is { } home)
         {
             var part = home.IsMachine ? await grains.Links().WithRelated([home]) : [home];
-            return await grains.FindIn([.. part.Where(sight.Sees)], text);
+            return await grains.FindIn([.. part.Where(clusterScope.Sees)], text);
         }
 
-        return await grains.FindIn(await grains.SeenClusters(sight), text);
+        return await grains.FindIn(await grains.SeenClusters(clusterScope), text);
     }
 
     /// <summary>Whether there is a host whose reports can't be read now: what is not found may be among them.</summary>
-    public static async Task<bool> HasUnreadNode(this IGrainFactory grains, Sight sight)
+    public static async Task<bool> HasUnreadNode(this IGrainFactory grains, ClusterScope clusterScope)
     {
-        if (await FleetParts.OfAll(grains, sight) is { } all)
+        if (await FleetParts.OfAll(grains, clusterScope) is { } all)
         {
             return await all.HasUnreadNode();
         }
 
-        return await grains.HasUnreadNode(await grains.SeenClusters(sight));
+        return await grains.HasUnreadNode(await grains.SeenClusters(clusterScope));
     }
 
     /// <summary>The same for some clusters and machines.</summary>
@@ -116,14 +116,14 @@ public static class FleetReading
     }
 
     /// <summary>The hosts, guests and machines that a query selects. Clusters evaluate it over what is theirs.</summary>
-    public static async Task<AgentPage> List(this IGrainFactory grains, AgentQuery query, Sight sight)
+    public static async Task<AgentPage> List(this IGrainFactory grains, AgentQuery query, ClusterScope clusterScope)
     {
-        if (query.Take <= FleetParts.MostRows && await FleetParts.OfAll(grains, sight) is { } all)
+        if (query.Take <= FleetParts.MostRows && await FleetParts.OfAll(grains, clusterScope) is { } all)
         {
             return await all.List(query);
         }
 
-        return await grains.List(query, await grains.SeenClusters(sight));
+        return await grains.List(query, await grains.SeenClusters(clusterScope));
     }
 
     /// <summary>The same for some clusters and machines.</summary>
@@ -172,7 +172,7 @@ public static class FleetReading
     public static async Task<IReadOnlyList<ClusterId>> ClustersWith(this IGrainFactory grains, string filter)
     {
         var query = new AgentQuery(filter, Sort: null, Take: 0, Deleted: false);
-        var all = await grains.SeenClusters(Sight.All);
+        var all = await grains.SeenClusters(ClusterScope.All);
         var clusters = await grains.WithLinks(all);
         var pages = await Task.WhenAll(clusters.Select(cluster => grains.Cluster(cluster.Id).List(query, cluster.Links)));
         var machines = (await grains.ReadMachines(all, clusters)).Where(machine => query.Of([MachineRow.Of(machine)]).Total > 0);
@@ -181,18 +181,18 @@ public static class FleetReading
 
     /// <summary>Tells all clusters and machines that the guest settings have changed.</summary>
     public static async Task TellGuestSettings(this IGrainFactory grains) =>
-        await Task.WhenAll((await grains.SeenClusters(Sight.All)).Select(id => grains.Cluster(id).GuestSettingsChanged()));
+        await Task.WhenAll((await grains.SeenClusters(ClusterScope.All)).Select(id => grains.Cluster(id).GuestSettingsChanged()));
 
     /// <summary>Tells all clusters and machines that feeds or accepted risks have changed.</summary>
     public static async Task TellAdvisories(this IGrainFactory grains) =>
-        await Task.WhenAll((await grains.SeenClusters(Sight.All)).Select(id => grains.Cluster(id).AdvisoriesChanged()));
+        await Task.WhenAll((await grains.SeenClusters(ClusterScope.All)).Select(id => grains.Cluster(id).AdvisoriesChanged()));
 
     /// <summary>The grain that knows the links between clusters and machines.</summary>
     public static IFleetLinksGrain Links(this IGrainFactory grains) => grains.GetGrain<IFleetLinksGrain>(0);
 
     /// <summary>The ids of the clusters and machines that somebody may see.</summary>
-    public static async Task<ClusterId[]> SeenClusters(this IGrainFactory grains, Sight sight) =>
-        [.. (await grains.GetGrain<IFleetGrain>(0).Clusters()).Where(sight.Sees)];
+    public static async Task<ClusterId[]> SeenClusters(this IGrainFactory grains, ClusterScope clusterScope) =>
+        [.. (await grains.GetGrain<IFleetGrain>(0).Clusters()).Where(clusterScope.Sees)];
 
     private static async Task<Topology> ReadPart(this IGrainFactory grains, IReadOnlyList<ClusterId> part)
     {

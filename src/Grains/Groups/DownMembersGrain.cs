@@ -84,8 +84,8 @@ internal sealed class DownMembersGrain(TimeProvider clock) : Grain, IDownMembers
         var revision = await GrainFactory.Links().Revision();
         if (!ArePlacesKnown(group, revision))
         {
-            var parts = await FleetParts.OfAll(GrainFactory, Sight.All)
-                ?? await FleetParts.Of(GrainFactory, await GrainFactory.SeenClusters(Sight.All));
+            var parts = await FleetParts.OfAll(GrainFactory, ClusterScope.All)
+                ?? await FleetParts.Of(GrainFactory, await GrainFactory.SeenClusters(ClusterScope.All));
             if (!ArePlacesKnown(group, revision))
             {
                 // A large fleet is read once for all groups, and not once for each that has work.
@@ -109,7 +109,7 @@ internal sealed class DownMembersGrain(TimeProvider clock) : Grain, IDownMembers
 
     private async Task<Dictionary<string, ClusterId[]>?> ReadPlaces(Group[] groups, FleetParts? parts)
     {
-        if (await GrainFactory.HasUnreadNode(Sight.All))
+        if (await GrainFactory.HasUnreadNode(ClusterScope.All))
         {
             return null;
         }

@@ -24,7 +24,7 @@ public static class GroupReading
         var targets = new List<Target>();
         if (target.Machine?.Vm is { } vm)
         {
-            targets.AddRange(await grains.Find(vm.Guest, Sight.All));
+            targets.AddRange(await grains.Find(vm.Guest, ClusterScope.All));
         }
 
         targets.Add(target);
@@ -37,7 +37,7 @@ public static class GroupReading
     {
         if (clusters is [])
         {
-            return FleetMember.Of(await grains.ReadTopology(Sight.All), rules);
+            return FleetMember.Of(await grains.ReadTopology(ClusterScope.All), rules);
         }
 
         return FleetMember.Of(await grains.ReadRelated(clusters), rules);
@@ -50,7 +50,7 @@ public static class GroupReading
     public static async Task<ClusterId[]?> ClustersThatMayHave(this IGrainFactory grains, IEnumerable<string> filters)
     {
         const string WithUnknownGuests = "proxmox_role=='host'&&guest_count==null";
-        if (await FleetParts.OfAll(grains, Sight.All) is not { } parts)
+        if (await FleetParts.OfAll(grains, ClusterScope.All) is not { } parts)
         {
             return null;
         }

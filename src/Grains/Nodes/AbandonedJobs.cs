@@ -39,7 +39,7 @@ internal sealed class AbandonedJobs(
     {
         if (connection.Online is null)
         {
-            await store.Save(HeldRestarts.ExpireBehindProbes(store.State, clock.GetUtcNow()));
+            await store.Save(HeldReboots.ExpireBehindProbes(store.State, clock.GetUtcNow()));
         }
 
         await EndCancelled(); // This includes jobs that expired while the agent was offline.

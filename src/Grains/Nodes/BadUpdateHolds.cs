@@ -32,7 +32,7 @@ internal sealed partial class BadUpdateHolds(IGrainFactory grains, TimeProvider 
         {
             await Hold(RollbackHolds.OfRevert(ended, clock.GetUtcNow()), ended, restoredAs: null);
         }
-        else if (ended.Work is WorkKind.Restart)
+        else if (ended.Work is WorkKind.Reboot)
         {
             await Hold(RollbackHolds.OfFailedKernel(ended, clock.GetUtcNow()), ended, restoredAs: null);
         }

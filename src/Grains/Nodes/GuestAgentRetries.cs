@@ -73,7 +73,7 @@ public sealed class GuestAgentRetries(IGrainFactory grains, TimeProvider clock)
         while ((clock.GetUtcNow() - askedAt).Duration() < AnswerTimeout)
         {
             await Task.Delay(PollInterval, clock);
-            if (await grains.Find(vm.Id, Sight.All) is not [{ Guest: { } current }] || !GuestAgents.NeedsRetry(current))
+            if (await grains.Find(vm.Id, ClusterScope.All) is not [{ Guest: { } current }] || !GuestAgents.NeedsRetry(current))
             {
                 return;
             }

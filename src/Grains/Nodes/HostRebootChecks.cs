@@ -23,7 +23,7 @@ internal sealed class HostRebootChecks(NodeStore store, InventoryStore inventory
     {
         // A forced reboot is meant to happen now, so it waits for no guest.
         var isNewReboot = store.FindJob(added.Job.Id) is null && added is { Job: RebootHost { Forced: false }, Operation.Campaign: null };
-        if (!isNewReboot || !Capability.Has(inventory.Latest.Report, Capability.RestartProbes) || !await grains.AreAllSilosUpgraded())
+        if (!isNewReboot || !Capability.Has(inventory.Latest.Report, Capability.RebootProbes) || !await grains.AreAllSilosUpgraded())
         {
             return node;
         }
@@ -34,7 +34,7 @@ internal sealed class HostRebootChecks(NodeStore store, InventoryStore inventory
         var after = new List<OutboxEntry>();
         foreach (var guest in Guests.Where(guest => guest.Status is GuestStatus.Running))
         {
-            var found = await grains.Find(GuestIds.Of(store.Key.Cluster, guest.Type, guest.Vmid), Sight.All);
+            var found = await grains.Find(GuestIds.Of(store.Key.Cluster, guest.Type, guest.Vmid), ClusterScope.All);
             if (found is not [{ Guest: not null } target] || target.Node.Name != store.Key.Node)
             {
                 continue;
@@ -48,7 +48,7 @@ internal sealed class HostRebootChecks(NodeStore store, InventoryStore inventory
             }
         }
 
-        if (RestartProbes.StayStopped(Guests) is { } warning)
+        if (RebootProbes.StayStopped(Guests) is { } warning)
         {
             node = NodeMachine.Replace(node, added with { Operation = added.Operation with { Warning = warning } });
         }
@@ -76,5 +76,5 @@ internal sealed class HostRebootChecks(NodeStore store, InventoryStore inventory
         }
     }
 
-    private static RestartProbes CreateProbes(OperationRecord reboot) => new(reboot.Id, reboot.Node, reboot.RequestedBy);
+    private static RebootProbes CreateProbes(OperationRecord reboot) => new(reboot.Id, reboot.Node, reboot.RequestedBy);
 }

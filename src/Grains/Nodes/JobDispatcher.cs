@@ -57,7 +57,7 @@ internal sealed class JobDispatcher(
         }
 
         // A held reboot blocks all other jobs, and the decision about it needs its operation.
-        if (HeldRestarts.AtItsTurn(store.State) is { } held && held.Job.Id != opened)
+        if (HeldReboots.AtItsTurn(store.State) is { } held && held.Job.Id != opened)
         {
             await grains.GetOperation(held.Job.Id).Open(held.Operation);
         }

@@ -41,13 +41,13 @@ internal sealed class JobFollowUps(
         }
 
         var after = WatchLedger.Take(before, check);
-        var hasStartedFailing = !before.IsWorse && after is { IsWorse: true };
+        var hasStartedFailing = !before.IsUnhealthy && after is { IsUnhealthy: true };
         if (hasStartedFailing && !before.IsAfterRun && check.Evidence is { } evidence)
         {
             await holds.HoldAfterLateFailure(before.Update, evidence);
         }
 
-        var hasRecovered = before.IsWorse && after is null;
+        var hasRecovered = before.IsUnhealthy && after is null;
         if (hasRecovered)
         {
             await releases.ReleaseAfterRecovery(before.Update, ExceptionTarget.Of(check));

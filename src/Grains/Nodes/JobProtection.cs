@@ -43,8 +43,8 @@ internal sealed class JobProtection(
 
     /// <summary>A reboot's operation stores no protection, but the ledger needs it to time the second health check.</summary>
     public async Task<OperationRecord> AddToReboot(OperationRecord operation) =>
-        operation is { Work: WorkKind.Restart, Protection: null, Evidence.Watched: [_, ..] }
-            ? operation with { Protection = (await CreateRestartOrder(operation))?.Policy }
+        operation is { Work: WorkKind.Reboot, Protection: null, Evidence.Watched: [_, ..] }
+            ? operation with { Protection = (await CreateRebootOrder(operation))?.Policy }
             : operation;
 
     private async Task<Job> CompleteOrder(OutboxEntry entry)
@@ -53,7 +53,7 @@ internal sealed class JobProtection(
         var hasChecks = key.Cluster.IsMachine || Capability.Has(inventory.Latest.Report, Capability.NodeUpdates);
         if (job is RebootGuest || (job is RebootHost && hasChecks))
         {
-            return job with { Protection = await CreateRestartOrder(entry.Operation) };
+            return job with { Protection = await CreateRebootOrder(entry.Operation) };
         }
 
         if (job.Protection?.Look is { IsAfterRestart: true } or { IsAfterRun: true })
@@ -64,9 +64,9 @@ internal sealed class JobProtection(
         // An older agent would count all health checks, not only those of the restarted services.
         var restartsServices = job is PatchJob { Protection: null, RestartServices: not null }
             && Capability.Has(inventory.Latest.Report, Capability.ServiceRestarts);
-        if (restartsServices && await CreateRestartOrder(entry.Operation) is { } restartOrder)
+        if (restartsServices && await CreateRebootOrder(entry.Operation) is { } rebootOrder)
         {
-            return job with { Protection = ProtectionScopes.OfRestartedServices(restartOrder) };
+            return job with { Protection = ProtectionScopes.OfRestartedServices(rebootOrder) };
         }
 
         if (job is PatchJob { Protection: { } order, Target: { } vmid } && (await ledgers.ReadGuest(vmid)).Watch is not null)
@@ -108,7 +108,7 @@ internal sealed class JobProtection(
         return job with { Protection = updates.Length > 1 ? order with { SameBatch = updates } : order };
     }
 
-    private async Task<ProtectionOrder?> CreateRestartOrder(OperationRecord restart)
+    private async Task<ProtectionOrder?> CreateRebootOrder(OperationRecord restart)
     {
         if (!Capability.Has(inventory.Latest.Report, Capability.Aftercare))
         {
@@ -116,7 +116,7 @@ internal sealed class JobProtection(
         }
 
         var groups = (await settings.For(ExceptionTarget.Of(restart))).Groups;
-        if (await grains.Find(restart.Target, Sight.All) is not [var target])
+        if (await grains.Find(restart.Target, ClusterScope.All) is not [var target])
         {
             // Without the target, it is unknown whether commands may run in a VM.
             return restart.Type is GuestType.Qemu ? null : new(new(), restart.RequestedBy);

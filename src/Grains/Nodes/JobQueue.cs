@@ -91,14 +91,14 @@ internal sealed class JobQueue(
     public async Task<OperationRecord?> DecideReboot(JobId job, Refusal? refusal)
     {
         // A reboot can be refused at any time, but it may only start at its turn.
-        if (HeldRestarts.Find(store.State, job) is not { } held || (refusal is null && !HeldRestarts.IsAtItsTurn(store.State, held)))
+        if (HeldReboots.Find(store.State, job) is not { } held || (refusal is null && !HeldReboots.IsAtItsTurn(store.State, held)))
         {
             return await grains.GetOperation(job).Get();
         }
 
         if (refusal is null)
         {
-            await store.Save(HeldRestarts.LetGo(store.State, job, clock.GetUtcNow() + RestartGates.Life));
+            await store.Save(HeldReboots.LetGo(store.State, job, clock.GetUtcNow() + RebootGates.Life));
         }
         else
         {

@@ -76,7 +76,7 @@ internal sealed class JobRuleRefresher(
         {
             // The search covers other clusters too, because the policy of a VM also applies to the agent inside it.
             var task = entry.Operation;
-            var machines = task.Work.ChangesMachine() ? await grains.Find(task.Target, Sight.All) : [];
+            var machines = task.Work.ChangesMachine() ? await grains.Find(task.Target, ClusterScope.All) : [];
             return machines is [var machine] ? machine.RefuseByPolicy(task.Work, task.Origin) : null;
         }
 

@@ -200,7 +200,7 @@ internal sealed class NodeGrain : Grain, INodeGrain
 
     public Task EndOverdue() => abandoned.EndOverdue();
 
-    public Task<OutboxEntry?> HeldRestart() => Task.FromResult(HeldRestarts.AtItsTurn(store.State));
+    public Task<OutboxEntry?> HeldRestart() => Task.FromResult(HeldReboots.AtItsTurn(store.State));
 
     public Task<OutboxEntry?> Unended(JobId job) => Task.FromResult(store.FindJob(job));
 

@@ -17,9 +17,9 @@ public static class FollowUpStart
     public static async Task<Outcome<OperationRecord>> LookAgain(
         this IGrainFactory grains, Target target, string? person, DateTimeOffset now)
     {
-        if (FollowUpProbes.WatchOf(target) is not { } watch || (person is not null && !watch.IsWorse))
+        if (FollowUpProbes.WatchOf(target) is not { } watch || (person is not null && !watch.IsUnhealthy))
         {
-            return FollowUpProbes.NotWorse;
+            return FollowUpProbes.NotUnhealthy;
         }
 
         if (FollowUpProbes.ShowsNothing(target, watch))
@@ -52,13 +52,13 @@ public static class FollowUpStart
     /// <summary>Asks a guest's host, once an hour, to keep a snapshot that it has not kept yet.</summary>
     public static async Task KeepSnapshot(this IGrainFactory grains, Target target, DateTimeOffset now)
     {
-        if (FollowUpProbes.WatchOf(target) is not { IsWorse: true } watch)
+        if (FollowUpProbes.WatchOf(target) is not { IsUnhealthy: true } watch)
         {
             return;
         }
 
         var guest = target;
-        if (target.Machine?.Vm is { } vm && await grains.Find(vm.Guest, Sight.All) is [var around])
+        if (target.Machine?.Vm is { } vm && await grains.Find(vm.Guest, ClusterScope.All) is [var around])
         {
             guest = around;
         }

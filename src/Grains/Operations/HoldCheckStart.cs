@@ -16,7 +16,7 @@ internal static class HoldCheckStart
     {
         var id = ended.Id.Derive("holds");
         if (await grains.GetGrain<IOperationGrain>(id.Value).Get() is not null
-            || await grains.Find(ended.Target, Sight.All) is not [{ Guest: null or { Status: GuestStatus.Running } } target])
+            || await grains.Find(ended.Target, ClusterScope.All) is not [{ Guest: null or { Status: GuestStatus.Running } } target])
         {
             return null;
         }

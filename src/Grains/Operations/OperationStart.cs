@@ -153,7 +153,7 @@ public static class OperationStart
         var mayBeProtected = order.Mode is PatchMode.Apply && (rules.Groups.Protections.Count > 0 || asked is not null);
         var mayHaveSettings = DependsOnGuestSettings(order.Mode, order.Source, rules);
         if (target.Machine is { Vm: null } && (mayBeProtected || mayHaveSettings || source.Value.Kind.NeedsCommands)
-            && await grains.Find(target.Id, Sight.All) is [{ Machine.Vm: not null } whole])
+            && await grains.Find(target.Id, ClusterScope.All) is [{ Machine.Vm: not null } whole])
         {
             target = whole;
             order = order with { Protection = null };
@@ -181,7 +181,7 @@ public static class OperationStart
 
         // A VM's own agent installs, but its host makes the snapshot.
         if (ready.Value?.Operation.Protection is { } protection && protection.Saves() && protection.IsRequired()
-            && target.Machine?.Vm is { } vm && await grains.Find(vm.Guest, Sight.All) is [{ WatchOnly: { } ofHost }])
+            && target.Machine?.Vm is { } vm && await grains.Find(vm.Guest, ClusterScope.All) is [{ WatchOnly: { } ofHost }])
         {
             return ofHost;
         }
@@ -207,7 +207,7 @@ public static class OperationStart
             return PatchEntries.Merge(entry.WithServiceRestart(byGroup: false, never: []), rules.Holds);
         }
 
-        if (await grains.Find(entry.Operation.Target, Sight.All) is [var target])
+        if (await grains.Find(entry.Operation.Target, ClusterScope.All) is [var target])
         {
             return await grains.AddRules(entry, target, rules);
         }
@@ -239,7 +239,7 @@ public static class OperationStart
             return target;
         }
 
-        var found = await grains.Find(agent.Value, Sight.All);
+        var found = await grains.Find(agent.Value, ClusterScope.All);
         return found.SingleOrDefault(machine => machine.Machine is not null && machine.Node.Agent == agent) ?? target;
     }
 
@@ -298,7 +298,7 @@ public static class OperationStart
     private static async Task<Outcome<OutboxEntry>?> ReadRulesOfVm(this IGrainFactory grains, PatchSettings settings, OutboxEntry waited)
     {
         var operation = waited.Operation;
-        if (await grains.Find(operation.Target, Sight.All) is [var target])
+        if (await grains.Find(operation.Target, ClusterScope.All) is [var target])
         {
             return await grains.AddRules(waited.AsAsked(), target, await settings.For(ExceptionTarget.Of(operation)));
         }

@@ -2,8 +2,8 @@ using Microsoft.Extensions.DependencyInjection;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Scripts;
 using NannyOrleans.Domain.Sources;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Scripts;
 
 namespace NannyOrleans.Grains.Operations;
@@ -19,7 +19,7 @@ public sealed class PatchSettings(IGrainFactory grains, ScriptKeys keys, UpdateS
 
     internal ScriptKeys Keys => keys;
 
-    internal Task<IReadOnlyList<ExceptionRecord>> Holds(ExceptionTarget target) => grains.ExceptionsFor(target);
+    internal Task<IReadOnlyList<ExceptionRecord>> Holds(ExceptionTarget target) => grains.HoldsFor(target);
 
     internal async Task<Answers> For(ExceptionTarget target)
     {

@@ -64,7 +64,7 @@ public static class RevertStart
             return new Refusal(Reverts.NotRevertible, "Revert is turned off in its protection.");
         }
 
-        if (FollowUpProbes.WatchOf(machine) is { IsWorse: true } watch)
+        if (FollowUpProbes.WatchOf(machine) is { IsUnhealthy: true } watch)
         {
             var cause = await grains.GetGrain<IOperationGrain>(watch.Update.Value).Get();
             var keptFor = TimeSpan.FromDays(Reverts.CountDays(machine, checks.Policy));
@@ -73,7 +73,7 @@ public static class RevertStart
             {
                 Policy = FollowUpProbes.WithProbesOfToday(cause?.Protection, checks.Policy) with { Method = ProtectionMethod.None },
                 Before = cause?.Evidence?.Before ?? option.Update.Evidence?.Before,
-                Look = new(watch.Probes, IsWorse: false),
+                Look = new(watch.Probes, IsUnhealthy: false),
                 SnapshotAt = mayHaveSnapshot ? option.Update.Evidence?.Snapshot?.At : null,
             };
         }

@@ -28,7 +28,7 @@ public static class AcceptRequests
         this IGrainFactory grains, JobId id, Target target, Target? guest, string person, DateTimeOffset now)
     {
         // A server that was restored from a backup may not know why a snapshot is kept.
-        var watch = FollowUpProbes.WatchOf(target) is { IsWorse: true } worse ? worse : null;
+        var watch = FollowUpProbes.WatchOf(target) is { IsUnhealthy: true } worse ? worse : null;
         var kept = guest?.Guest?.Seen.Snapshots?.FirstOrDefault(snapshot => snapshot.Kept);
         var marked = watch?.Update ?? RestorePoint.UpdateOf(kept?.Name ?? string.Empty);
         var inLedger = watch?.Update ?? UpdateLedger.OpenFailure(FollowUpProbes.LedgerOf(target))?.Operation;
@@ -48,7 +48,7 @@ public static class AcceptRequests
 
         if (inLedger is null)
         {
-            return FollowUpProbes.NotWorse;
+            return FollowUpProbes.NotUnhealthy;
         }
 
         var acceptance = FollowUpProbes.Accept(id, target, inLedger.Value, person, now);

@@ -58,7 +58,7 @@ internal sealed class HeldOperationsGrain([PersistentState("held")] IPersistentS
 
     public async Task<Outcome<OperationRecord>> Add(OutboxEntry entry)
     {
-        if (await GrainFactory.Find(entry.Operation.Target, Sight.All) is not [var target])
+        if (await GrainFactory.Find(entry.Operation.Target, ClusterScope.All) is not [var target])
         {
             return new Refusal("not-found", $"There is no host or guest '{entry.Operation.Target}' any more.");
         }

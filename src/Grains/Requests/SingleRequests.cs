@@ -37,7 +37,7 @@ public static class SingleRequests
 
         // The groups of the VM around a machine hold also for a person who does not see that VM.
         var rules = await grains.ReadGroups();
-        if (rules.All is not [] && target.Machine is { Vm: null } && await grains.Find(target.Id, Sight.All) is [var whole])
+        if (rules.All is not [] && target.Machine is { Vm: null } && await grains.Find(target.Id, ClusterScope.All) is [var whole])
         {
             target = whole;
         }

@@ -1,9 +1,9 @@
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.PackageHolds;
 
 namespace NannyOrleans.Grains.Schedules;
 
@@ -32,16 +32,17 @@ public static class ReportReading
     }
 
     /// <summary>Reads what is down and what is held now. Only the machines that pass the test are ever named as down.</summary>
-    public static async Task<ResultReport> ReadResults(this IGrainFactory grains, Sight sight, Func<AgentRow, bool>? isWanted = null)
+    public static async Task<ResultReport> ReadResults(
+        this IGrainFactory grains, ClusterScope clusterScope, Func<AgentRow, bool>? isWanted = null)
     {
-        var down = await grains.List(new(ResultReport.DownFilter, "name", MaxDown, Deleted: false), sight);
-        var holds = await grains.GetGrain<IPackageExceptionsGrain>(0).All();
+        var down = await grains.List(new(ResultReport.DownFilter, "name", MaxDown, Deleted: false), clusterScope);
+        var holds = await grains.GetGrain<IHoldsGrain>(0).All();
         return new([.. down.Rows.Where(row => isWanted?.Invoke(row) is not false)], holds);
     }
 
     /// <summary>Prepares the search for the windows that these machines wait for.</summary>
     public static async Task<ScheduleOutlook> ReadOutlook(
-        this IGrainFactory grains, IReadOnlyList<AgentRow> rows, Sight sight, DateTimeOffset now)
+        this IGrainFactory grains, IReadOnlyList<AgentRow> rows, ClusterScope clusterScope, DateTimeOffset now)
     {
         var book = rows.Any(ScheduleOutlook.HasWork) ? await grains.Book().Get() : new();
         if (book.Schedules is [])
@@ -53,7 +54,7 @@ public static class ReportReading
         var offers = (await Portions.Ask(ofNodes, grains.ReadCatchUp)).OfType<CatchUpOffer>().ToArray();
         var namesClusters = offers is not [] || book.Schedules.Any(schedule => schedule.Clusters is not [])
             || book.Freezes.Any(freeze => freeze.Clusters is not []);
-        var clusters = namesClusters && rows.Any(row => row is HostRow) ? await grains.ReadClusters(sight) : [];
+        var clusters = namesClusters && rows.Any(row => row is HostRow) ? await grains.ReadClusters(clusterScope) : [];
         return new(book, await grains.ReadGroups(), clusters, now) { Offers = offers };
     }
 
@@ -72,9 +73,10 @@ public static class ReportReading
     }
 
     /// <summary>Sets <see cref="AgentRow.Scheduled"/> in each row that is only waiting for a window.</summary>
-    public static async Task<AgentRow[]> AddScheduledWork(this IGrainFactory grains, AgentRow[] rows, Sight sight, DateTimeOffset now)
+    public static async Task<AgentRow[]> AddScheduledWork(
+        this IGrainFactory grains, AgentRow[] rows, ClusterScope clusterScope, DateTimeOffset now)
     {
-        var outlook = await grains.ReadOutlook(rows, sight, now);
+        var outlook = await grains.ReadOutlook(rows, clusterScope, now);
         return Array.ConvertAll(rows, row => outlook.Find(row) is { } work ? row with { Scheduled = work } : row);
     }
 }

@@ -192,7 +192,7 @@ internal sealed partial class ScheduleGrain(
                 return State;
             }
 
-            return OldCodeRestarts.MayWait(run, context.Now) ? await SelectAfterInstallations(context) : await Select(context);
+            return OldCodeReboots.MayWait(run, context.Now) ? await SelectAfterInstallations(context) : await Select(context);
         }
 
         if (run.Status is RunStatus.Planning)
@@ -215,14 +215,14 @@ internal sealed partial class ScheduleGrain(
             return false;
         }
 
-        var sight = Sight.All;
+        var clusterScope = ClusterScope.All;
         if (schedule.Clusters.Count > 0)
         {
-            sight = new Sight(schedule.Clusters.ToHashSet());
+            clusterScope = new ClusterScope(schedule.Clusters.ToHashSet());
         }
 
         var silent = new AgentQuery("status=='offline'||status=='unknown'", Sort: null, Take: 0, Deleted: false);
-        var page = await GrainFactory.List(silent, sight);
+        var page = await GrainFactory.List(silent, clusterScope);
         return page.Total > 0;
     }
 
@@ -263,16 +263,16 @@ internal sealed partial class ScheduleGrain(
         }
 
         waitedAt = context.Now;
-        foreach (var other in OldCodeRestarts.Before(context.Schedule, book))
+        foreach (var other in OldCodeReboots.Before(context.Schedule, book))
         {
-            if (OldCodeRestarts.IsInstalling(other, await GrainFactory.RunsOf(other).Runs(2), context.Now))
+            if (OldCodeReboots.IsInstalling(other, await GrainFactory.RunsOf(other).Runs(2), context.Now))
             {
                 return State;
             }
         }
 
         var selected = await Select(context);
-        var isProbed = selected.Run?.Targets.Any(target => target.Reason?.Code is CheckedRestarts.BeingProbed) is true;
+        var isProbed = selected.Run?.Targets.Any(target => target.Reason?.Code is CheckedReboots.BeingProbed) is true;
         return isProbed ? State : selected;
     }
 

@@ -48,7 +48,7 @@ public static class EvidenceVerdicts
             return true;
         }
 
-        return evidence.LeavesWorse() && !evidence.InDoubt && evidence.GetNoRollbackReason() is not NoRollbackReason.NothingInstalled;
+        return evidence.LeavesUnhealthy() && !evidence.InDoubt && evidence.GetNoRollbackReason() is not NoRollbackReason.NothingInstalled;
     }
 
     /// <summary>Lists the services that failed to start both after their restart and after the rollback.</summary>
@@ -145,7 +145,7 @@ public static class EvidenceVerdicts
             sentences.Add("More services do not start.");
         }
 
-        if (others is not [] && !evidence.LeavesWorse() && starts is [])
+        if (others is not [] && !evidence.LeavesUnhealthy() && starts is [])
         {
             sentences.Add($"{CheckText.Summarize(others)}.");
         }
@@ -161,6 +161,6 @@ public static class EvidenceVerdicts
             return (JobCode.ServiceFailed, text);
         }
 
-        return (isOnlyRestart ? JobCode.WorseAfterRestart : JobCode.ProbeFailed, text);
+        return (isOnlyRestart ? JobCode.UnhealthyAfterReboot : JobCode.ProbeFailed, text);
     }
 }

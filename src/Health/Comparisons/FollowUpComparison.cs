@@ -43,7 +43,7 @@ public sealed class FollowUpComparison(ProtectionOrder order)
         // The new database fills up and looks healthy, so only the owner can tell that the restore point is no longer needed.
         var lost = inQuestion.Where(id => id.Type is CheckType.DatabaseFile).Except(ignored);
         findings.AddRange(lost.Select(id => new Finding(id, FailureType.DataUnknown, Weight.Doubt)));
-        if (findings is [] && order.Look!.IsWorse)
+        if (findings is [] && order.Look!.IsUnhealthy)
         {
             // A service that crashes after a minute also runs for a while after somebody has started it.
             var young = inQuestion.Where(id => !ignored.Contains(id) && observed.Units.GetValueOrDefault(id)?.Age < steadyAfter);

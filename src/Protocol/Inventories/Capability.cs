@@ -16,7 +16,7 @@ public static class Capability
     public const string Aftercare = "aftercare";
 
     /// <summary>Probing a guest before and after the restart of its host.</summary>
-    public const string RestartProbes = "restart-probes";
+    public const string RebootProbes = "restart-probes";
 
     /// <summary>Probing sites, name servers and forwarding.</summary>
     public const string AnswerProbes = "answer-probes";
@@ -31,7 +31,7 @@ public static class Capability
     public const string ServiceRestarts = "service-restarts";
 
     /// <summary>Looking into a machine before its restart, for what would not come back.</summary>
-    public const string RestartChecks = "restart-checks";
+    public const string RebootChecks = "restart-checks";
 
     /// <summary>Running the commands of probes. Not in <see cref="All"/>: the agent's configuration has to allow it.</summary>
     public const string ProbeCommands = "probe-commands";
@@ -94,7 +94,7 @@ public static class Capability
     public static IReadOnlyList<string> All { get; } =
     [
         Protection, Mail, TakeDown, Aftercare, Rollbacks, ServiceRestarts, Applications, ReleaseUpgrades, Rehearsals, UpgradeCheck,
-        Downloads, BackupRetention, PointRemoval, RestartChecks, RestartProbes, AnswerProbes, CephDaemons, ClientChecks, Reverts,
+        Downloads, BackupRetention, PointRemoval, RebootChecks, RebootProbes, AnswerProbes, CephDaemons, ClientChecks, Reverts,
         NodeUpdates, NightlyUpdates, ServiceChecks, Isolation, KernelRemoval, DebianSecurity,
     ];
 

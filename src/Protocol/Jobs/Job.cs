@@ -55,7 +55,7 @@ public abstract record Job(JobId Id, int TimeoutSeconds)
 
     /// <summary>
     /// For a restart that must lose nothing; null for any other job. An older agent would restart in any case, so this needs
-    /// <see cref="Inventories.Capability.RestartChecks"/>.
+    /// <see cref="Inventories.Capability.RebootChecks"/>.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RestartCheck? RestartCheck { get; init; }

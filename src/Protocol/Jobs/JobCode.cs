@@ -103,7 +103,7 @@ public static class JobCode
     public const string NoSpace = "no-space";
 
     /// <summary>The host itself was restarted in the middle of it.</summary>
-    public const string HostRestarted = "host-restarted";
+    public const string HostRebooted = "host-restarted";
 
     /// <summary>The machine was restarted and runs another kernel than the one it should.</summary>
     public const string WrongKernel = "wrong-kernel";
@@ -136,19 +136,19 @@ public static class JobCode
     public const string ProbeFailed = "probe-failed";
 
     /// <summary>The machine has restarted, and probes fail that passed before.</summary>
-    public const string WorseAfterRestart = "worse-after-restart";
+    public const string UnhealthyAfterReboot = "worse-after-restart";
 
     /// <summary>Health checks that passed before a run fail at its end, usually because one of the guest's providers has changed.</summary>
-    public const string WorseAfterRun = "worse-after-run";
+    public const string UnhealthyAfterRun = "worse-after-run";
 
     /// <summary>A machine fails its health checks only because a running service could not reload.</summary>
     public const string ReloadFailed = "reload-failed";
 
     /// <summary>A restart with a check was not begun, for something that may have ended by the next try.</summary>
-    public const string RestartPostponed = "restart-postponed";
+    public const string RebootPostponed = "restart-postponed";
 
     /// <summary>A restart with a check was not begun, since something would not come back without a person.</summary>
-    public const string RestartNeedsPerson = "restart-needs-person";
+    public const string RebootNeedsPerson = "restart-needs-person";
 
     /// <summary>A service that ran old code does not start again. It still runs where its own check has told that beforehand.</summary>
     public const string ServiceFailed = "service-failed";
@@ -172,7 +172,7 @@ public static class JobCode
     public const string UnsupportedJob = "unsupported-job";
 
     /// <summary>True for the code that the ledger gives a machine while it is down.</summary>
-    public static bool IsDown(string? code) => code is ProbeFailed or WorseAfterRun;
+    public static bool IsDown(string? code) => code is ProbeFailed or UnhealthyAfterRun;
 
     /// <summary>True for the code of a machine that fails its health checks, even if nothing is down yet.</summary>
     public static bool IsUnhealthy(string? code) => IsDown(code) || code is ReloadFailed;

@@ -101,7 +101,7 @@ public sealed record Evidence
     };
 
     /// <summary>True when the update has made its guest worse, and the guest has stayed so.</summary>
-    public bool LeavesWorse() => Failed is [_, ..] && !RolledBack && !IsReverted();
+    public bool LeavesUnhealthy() => Failed is [_, ..] && !RolledBack && !IsReverted();
 
     /// <summary>True when a revert has made the machine healthy again.</summary>
     public bool IsReverted() => Repair is { IsHealthy: true, Reverted: [_, ..] };

@@ -69,8 +69,8 @@ public sealed record ProtectionOrder(Protection Policy, string Owner)
 
 /// <summary>A look at a guest some time after its update.</summary>
 /// <param name="Probes">The names of the probes in question.</param>
-/// <param name="IsWorse">True when these have failed; false for the second look after an update that has passed.</param>
-public sealed record LaterLook(IReadOnlyList<string> Probes, bool IsWorse)
+/// <param name="IsUnhealthy">True when these have failed; false for the second look after an update that has passed.</param>
+public sealed record LaterLook(IReadOnlyList<string> Probes, [property: JsonPropertyName("is_worse")] bool IsUnhealthy)
 {
     /// <summary>True for a look before the restart of the guest's host instead. It only reports all probes.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -82,7 +82,7 @@ public sealed record LaterLook(IReadOnlyList<string> Probes, bool IsWorse)
 
     /// <summary>True for either of the two.</summary>
     [JsonIgnore]
-    public bool IsAroundRestart => IsBeforeRestart || IsAfterRestart;
+    public bool IsAroundReboot => IsBeforeRestart || IsAfterRestart;
 
     /// <summary>True for the health check at the end of a run, which compares all checks with those from before the run.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

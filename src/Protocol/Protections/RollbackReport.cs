@@ -35,7 +35,8 @@ public sealed record RollbackSeen(JobId Job, Vmid? Vmid, UndonePackages? Undone)
 
     /// <summary>True for an update whose guest stayed as it was, with probes that fail.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool StayedWorse { get; init; }
+    [JsonPropertyName("stayed_worse")]
+    public bool StayedUnhealthy { get; init; }
 
     /// <summary>The result of a rollback that was a task of its own; null for an update.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -24,7 +24,7 @@ internal sealed class RebootWatch(OperationHistory history, IGrainFactory grains
         await node.EndOverdue();
         if (await node.HeldRestart() is { Operation: var restart })
         {
-            await grains.DecideRestart(restart, await grains.LookBeforeRestart(restart, Clock));
+            await grains.DecideRestart(restart, await grains.LookBeforeReboot(restart, Clock));
         }
     }
 }

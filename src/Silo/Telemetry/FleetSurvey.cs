@@ -145,7 +145,7 @@ internal sealed partial class FleetSurvey : RecurringService
 
     private async Task<ClusterHoles[]> SumHoles()
     {
-        if (await FleetParts.OfAll(grains, Sight.All) is { } parts)
+        if (await FleetParts.OfAll(grains, ClusterScope.All) is { } parts)
         {
             return await parts.HoleTotals();
         }
@@ -182,7 +182,7 @@ internal sealed partial class FleetSurvey : RecurringService
     {
         try
         {
-            return await FleetParts.OfAll(grains, Sight.All) is { } parts ? await parts.Census() : null;
+            return await FleetParts.OfAll(grains, ClusterScope.All) is { } parts ? await parts.Census() : null;
         }
         catch (Exception failure)
         {

@@ -100,7 +100,7 @@ public sealed class DrainKeeperTests : IDisposable
 
     [Theory]
     [InlineData(null, "disable node-maintenance; startall 102")]
-    [InlineData(JobCode.WorseAfterRestart, "startall 102")]
+    [InlineData(JobCode.UnhealthyAfterReboot, "startall 102")]
     public async Task A_node_that_has_failed_its_checks_stays_in_maintenance_mode(string? code, string calls)
     {
         await Drain(Deadline);

@@ -31,7 +31,7 @@ public sealed class RunCheckTests
         host.Files.Write("units-12", Failed);
         host.Files.Write("logs", "connection refused\n");
         host.Files.Write("on-repair", doesHelp ? "cp $root/units-13 $root/units-12" : ":");
-        var look = new LaterLook([], IsWorse: false) { IsAfterRun = true, Repair = isAllowed ? new([]) : null };
+        var look = new LaterLook([], IsUnhealthy: false) { IsAfterRun = true, Repair = isAllowed ? new([]) : null };
         order = order with { Before = before, Look = look, Providers = [Database with { IsFailing = isProviderDown }] };
         var job = new LookAgain(host.Job.Id, 600, new(100), host.Job.Id) { Protection = order };
         var entry = new JobJournal(host.Files.Host, clock).Add(job);
@@ -44,7 +44,7 @@ public sealed class RunCheckTests
         var end = entry.End!;
         var isRepaired = restarts is 1 && doesHelp;
         Assert.Equal(restarts, host.Trace.Split(", ").Count(step => step is "repair dovecot"));
-        Assert.Equal(isRepaired ? null : JobCode.WorseAfterRun, end.Code);
+        Assert.Equal(isRepaired ? null : JobCode.UnhealthyAfterRun, end.Code);
         Assert.Equal(isRepaired ? ["unit dovecot.service"] : [], end.Evidence!.Watched ?? []);
         Assert.Equal(isAllowed && isProviderDown, end.Evidence.Repair?.IsPostponed is true);
         Assert.EndsWith(message, end.Detail ?? end.Warning);

@@ -61,7 +61,7 @@ public sealed class RollbackMemoryTests : IDisposable
 
         Assert.Null(RollbackMemory.Of(update, end with { Code = JobCode.NoProtection, Evidence = new() }));
         Assert.Null(RollbackMemory.Of(byHand, end with { Evidence = new() { NoRollback = "locked" } }));
-        Assert.True(RollbackMemory.Of(update, worse)!.StayedWorse);
+        Assert.True(RollbackMemory.Of(update, worse)!.StayedUnhealthy);
         Assert.Empty(RollbackMemory.Of(update, worse with { StandardOutput = "cut {" })!.Undone!.Versions!);
         Assert.Null(RollbackMemory.Of(update, worse with { StandardOutput = Installed(UndonePackages.MaxNamed + 1) })!.Undone!.Versions);
         Assert.Equal(

@@ -19,7 +19,7 @@ public sealed class JoinedProjectsTests
         var evidence = new JoinedProjects([updated, cleared], []).EvidenceSince([]);
 
         Assert.True(cleared.Evidence.IsCleared());
-        Assert.Equal((true, false), (evidence.LeavesWorse(), evidence.BlamesUpdate()));
+        Assert.Equal((true, false), (evidence.LeavesUnhealthy(), evidence.BlamesUpdate()));
     }
 
     private static ProjectEnd CreateEnd(string project, JobOutcome outcome, Evidence evidence)

@@ -62,7 +62,7 @@ public sealed class ProjectTurnTests : IAsyncLifetime
         Assert.Matches("^Project db: Update rolled back: .*db has stopped.* keep their updates: books, mail.$", end.Detail);
         Assert.Equal(("books mail", "db"), (Projects(end, "packages"), Projects(end, "failed")));
         Assert.Equal("db:latest", (string?)JsonNode.Parse(end.StandardOutput)!["applications"]![0]!["origin"]);
-        Assert.Equal((false, false), (end.Evidence!.RolledBack, end.Evidence.LeavesWorse()));
+        Assert.Equal((false, false), (end.Evidence!.RolledBack, end.Evidence.LeavesUnhealthy()));
         Assert.Equal(["compose:db/web"], RollbackMemory.Of(job, end)!.Undone!.Versions!.Keys);
         Assert.Equal([RestorePoint.NameFor(job.Id)], await Snapshots());
     }
@@ -131,7 +131,7 @@ public sealed class ProjectTurnTests : IAsyncLifetime
 
         var end = await host.Run(job);
 
-        Assert.Equal((JobCode.ProbeFailed, true, "books"), (end.Code, end.Evidence!.LeavesWorse(), Updated));
+        Assert.Equal((JobCode.ProbeFailed, true, "books"), (end.Code, end.Evidence!.LeavesUnhealthy(), Updated));
         Assert.Contains("Not updated: mail.", end.StandardOutput);
         Assert.Equal(["compose:db/web"], RollbackMemory.Of(job, end)!.Undone!.Versions!.Keys);
     }

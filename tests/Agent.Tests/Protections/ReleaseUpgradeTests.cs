@@ -206,10 +206,10 @@ public sealed class ReleaseUpgradeTests : IAsyncLifetime
     [InlineData("shutdown", true)]
     [InlineData("rollback", true)]
     [InlineData("tidy", true)]
-    public async Task A_restarted_agent_goes_on_at_each_step(string step, bool isWorse)
+    public async Task A_restarted_agent_goes_on_at_each_step(string step, bool isUnhealthy)
     {
         host.JoinHa();
-        host.Files.Write("on-start", isWorse ? Unsupported : string.Empty);
+        host.Files.Write("on-start", isUnhealthy ? Unsupported : string.Empty);
         host.Files.Write($"hold-{step}", string.Empty);
         using var stopping = new CancellationTokenSource();
         var first = host.Run(host.Job, stopping: stopping.Token);
@@ -220,11 +220,11 @@ public sealed class ReleaseUpgradeTests : IAsyncLifetime
 
         var end = await host.Run(host.Job);
 
-        Assert.Equal((isWorse ? JobCode.RolledBack : null, null), (end.Code, end.Warning));
-        Assert.Equal((isWorse ? "12" : "13", true, false), host.State);
+        Assert.Equal((isUnhealthy ? JobCode.RolledBack : null, null), (end.Code, end.Warning));
+        Assert.Equal((isUnhealthy ? "12" : "13", true, false), host.State);
         Assert.Contains("state started", host.Files.Read("etc/pve/ha/resources.cfg"));
         var once = host.Trace.Split(", ").Select(done => done.Split(' ')[0]).Where(done => done is "snapshot" or "install" or "rollback");
-        Assert.Equal(isWorse ? ["snapshot", "install", "rollback"] : ["snapshot", "install"], once);
+        Assert.Equal(isUnhealthy ? ["snapshot", "install", "rollback"] : ["snapshot", "install"], once);
     }
 
     [Theory]

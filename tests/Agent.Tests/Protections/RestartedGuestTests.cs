@@ -37,7 +37,7 @@ public sealed class RestartedGuestTests : IDisposable
         var before = await Before();
         host.Write("more", "@password\tweb.service\n");
         var end = await After(before);
-        Assert.Equal((JobCode.WorseAfterRestart, false), (end.Code, end.Evidence!.InDoubt));
+        Assert.Equal((JobCode.UnhealthyAfterReboot, false), (end.Code, end.Evidence!.InDoubt));
         Assert.EndsWith("unit web.service: it waits for a password or passphrase.", end.Detail);
         Assert.Equal(before, end.Evidence.Before);
     }
@@ -52,7 +52,8 @@ public sealed class RestartedGuestTests : IDisposable
         Assert.Contains("Start at boot is off", alone.Warning);
 
         campaign = Restart;
-        Assert.Equal(JobCode.WorseAfterRestart, (await Run("rolling", new([], IsWorse: false) { IsAfterRestart = true }, before)).Code);
+        Assert.Equal(
+            JobCode.UnhealthyAfterReboot, (await Run("rolling", new([], IsUnhealthy: false) { IsAfterRestart = true }, before)).Code);
     }
 
     [Fact]
@@ -71,7 +72,7 @@ public sealed class RestartedGuestTests : IDisposable
         var before = await Before();
         File.Delete(host.Host.At("/etc/pve/nodes/pve1/lxc/100.conf"));
         Assert.True(await After(before) is { Code: JobCode.NotOnNode, StartedAt: null, Evidence: null });
-        Assert.True(await Run("other", new([], IsWorse: false) { IsAfterRestart = true }, null) is { Code: not null, Evidence: null });
+        Assert.True(await Run("other", new([], IsUnhealthy: false) { IsAfterRestart = true }, null) is { Code: not null, Evidence: null });
     }
 
     [Fact]
@@ -85,10 +86,10 @@ public sealed class RestartedGuestTests : IDisposable
     }
 
     private async Task<IReadOnlyList<ProbeResult>> Before() =>
-        (await Run("before", new([], IsWorse: false) { IsBeforeRestart = true }, null)).Evidence!.Before!;
+        (await Run("before", new([], IsUnhealthy: false) { IsBeforeRestart = true }, null)).Evidence!.Before!;
 
     private Task<JobEnd> After(IReadOnlyList<ProbeResult> before) =>
-        Run("after", new([], IsWorse: false) { IsAfterRestart = true }, before);
+        Run("after", new([], IsUnhealthy: false) { IsAfterRestart = true }, before);
 
     private async Task<JobEnd> Run(string name, LaterLook look, IReadOnlyList<ProbeResult>? before)
     {

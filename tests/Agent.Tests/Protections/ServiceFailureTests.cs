@@ -37,7 +37,7 @@ public sealed class ServiceFailureTests
     [InlineData(Installed + Restarted + Doubted, true, "Keep", false, JobCode.ServiceFailed)]
     [InlineData(Installed + Restarted + Doubted, false, "Prune", false, null)]
     [InlineData(Nothing + Failed + Broken, true, "Keep", false, JobCode.ServiceFailed)]
-    [InlineData(Nothing + Restarted, true, "Keep", false, JobCode.WorseAfterRestart)]
+    [InlineData(Nothing + Restarted, true, "Keep", false, JobCode.UnhealthyAfterReboot)]
     [InlineData(Nothing + Restarted, false, "Prune", false, null)]
     public void Only_what_the_update_broke_is_rolled_back_and_held(string members, bool isDown, string sequel, bool isHeld, string? code)
     {

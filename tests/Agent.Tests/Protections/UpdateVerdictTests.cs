@@ -84,16 +84,18 @@ public sealed class UpdateVerdictTests
     public void What_was_not_the_updates_doing_is_not_undone()
     {
         Law(world => world.Effect is PatchEffect.Nothing, IsNotRolledBack);
-        Law(world => world.Worse is [] && world.Effect is not PatchEffect.Broken, IsNotRolledBack);
-        Law(world => world.Effect is PatchEffect.Tried && world.Worse.SequenceEqual([NoNames]), IsNotRolledBack);
-        Law(world => world.Worse is [{ Name: "guest" }] && world.StoppedBy is not null, IsNotRolledBack);
-        Law(world => world.Worse is [{ Problem: "its host cannot tell whether it runs" }], IsNotRolledBack);
+        Law(world => world.Unhealthy is [] && world.Effect is not PatchEffect.Broken, IsNotRolledBack);
+        Law(world => world.Effect is PatchEffect.Tried && world.Unhealthy.SequenceEqual([NoNames]), IsNotRolledBack);
+        Law(world => world.Unhealthy is [{ Name: "guest" }] && world.StoppedBy is not null, IsNotRolledBack);
+        Law(world => world.Unhealthy is [{ Problem: "its host cannot tell whether it runs" }], IsNotRolledBack);
     }
 
     [Fact]
     public void A_guest_that_is_worse_is_never_a_success_and_keeps_its_snapshot()
     {
-        Law(IsWorse, walk => walk is null || (walk.Evidence.DescribeFailure() is not null && walk.Sequel is not PostUpdateAction.Prune));
+        Law(
+            IsUnhealthy,
+            walk => walk is null || (walk.Evidence.DescribeFailure() is not null && walk.Sequel is not PostUpdateAction.Prune));
         Law(world => world.Effect is not PatchEffect.Nothing && world.Outcome is not JobOutcome.Succeeded,
             walk => walk?.Sequel is not PostUpdateAction.Prune);
     }
@@ -101,8 +103,8 @@ public sealed class UpdateVerdictTests
     [Fact]
     public void A_guest_that_is_worse_goes_back_where_nothing_speaks_against_it_and_a_good_update_prunes()
     {
-        Law(world => IsPlain(world) && IsWorse(world) && world.Doubt is null, walk => walk?.Sequel is PostUpdateAction.RollBack);
-        Law(world => IsPlain(world) && world is { Worse: [], Outcome: JobOutcome.Succeeded, HasRestarted: false, KeepsEarlier: false },
+        Law(world => IsPlain(world) && IsUnhealthy(world) && world.Doubt is null, walk => walk?.Sequel is PostUpdateAction.RollBack);
+        Law(world => IsPlain(world) && world is { Unhealthy: [], Outcome: JobOutcome.Succeeded, HasRestarted: false, KeepsEarlier: false },
             walk => walk?.Sequel is PostUpdateAction.Prune);
 
         static bool IsPlain(World world) => world.Before == Befores[0] && world.Made == Saves[1] && !world.IsStale;
@@ -119,7 +121,7 @@ public sealed class UpdateVerdictTests
     [Fact]
     public void A_guest_that_stays_worse_has_its_snapshot_kept()
     {
-        Law(IsWorse, walk => walk?.Evidence.Snapshot is null || walk.Sequel is PostUpdateAction.RollBack or PostUpdateAction.Keep);
+        Law(IsUnhealthy, walk => walk?.Evidence.Snapshot is null || walk.Sequel is PostUpdateAction.RollBack or PostUpdateAction.Keep);
     }
 
     [Fact]
@@ -131,8 +133,8 @@ public sealed class UpdateVerdictTests
 
     private static bool IsNotRolledBack(Walk? walk) => walk?.Sequel is not PostUpdateAction.RollBack;
 
-    private static bool IsWorse(World world) => (world.Effect is not PatchEffect.Nothing && world.Worse.Contains(PortClosed))
-        || (world is { Effect: PatchEffect.Broken, Worse: [] } && world.Before == Befores[0]);
+    private static bool IsUnhealthy(World world) => (world.Effect is not PatchEffect.Nothing && world.Unhealthy.Contains(PortClosed))
+        || (world is { Effect: PatchEffect.Broken, Unhealthy: [] } && world.Before == Befores[0]);
 
     private static void Law(Func<World, bool> appliesTo, Func<Walk?, bool> holds)
     {
@@ -144,7 +146,8 @@ public sealed class UpdateVerdictTests
     private sealed record Walk(Evidence Evidence, PostUpdateAction Sequel);
 
     private sealed record World(
-        ProbeResult[] Before, Evidence Made, bool IsStale, ProtectionNeed Need, PatchEffect Effect, JobOutcome Outcome, ProbeResult[] Worse,
+        ProbeResult[] Before, Evidence Made, bool IsStale, ProtectionNeed Need, PatchEffect Effect, JobOutcome Outcome,
+        ProbeResult[] Unhealthy,
         string? StoppedBy)
     {
         public string? Doubt { get; init; }
@@ -165,7 +168,8 @@ public sealed class UpdateVerdictTests
 
             if (Effect is not PatchEffect.Nothing)
             {
-                var probed = new HealthOutcome(Worse.ToChecks(), Doubt) { Restarted = HasRestarted ? [CheckId.Unit("shop.service")] : [] };
+                var probed =
+                    new HealthOutcome(Unhealthy.ToChecks(), Doubt) { Restarted = HasRestarted ? [CheckId.Unit("shop.service")] : [] };
                 evidence = UpdateVerdict.Probed(evidence, Effect, probed, "E: dpkg was interrupted", StoppedBy);
             }
 

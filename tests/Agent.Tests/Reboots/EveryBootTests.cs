@@ -120,7 +120,7 @@ public sealed class EveryBootTests
         {
             var before = await CreateChecker(host).CheckBefore();
             reboot.Boot();
-            order = order with { Before = before, Look = new([], IsWorse: false) { IsAfterRestart = true } };
+            order = order with { Before = before, Look = new([], IsUnhealthy: false) { IsAfterRestart = true } };
             job = new LookAgain(job.Id, 600, new(100), job.Id) { Protection = order };
         }
 

@@ -17,7 +17,7 @@ public sealed class RebootCheckTests
 {
     [Theory]
     [InlineData("active", null)]
-    [InlineData("failed", JobCode.WorseAfterRestart)]
+    [InlineData("failed", JobCode.UnhealthyAfterReboot)]
     public async Task A_machine_without_any_protection_is_probed_by_the_agent_that_comes_back(string state, string? code)
     {
         using var host = LabHost.Machine();
@@ -55,9 +55,9 @@ public sealed class RebootCheckTests
     }
 
     [Theory]
-    [InlineData(@"@program\tdump\tloose\t\t\n@service\tdb\tactive\t\t\nend", JobCode.RestartNeedsPerson, "Your settings say never")]
-    [InlineData(@"@program\tdump\tloose\t\t\nend", JobCode.RestartPostponed, "The program dump runs there")]
-    [InlineData("", JobCode.RestartPostponed, "It is not known what runs there: the output of its health checks is incomplete.")]
+    [InlineData(@"@program\tdump\tloose\t\t\n@service\tdb\tactive\t\t\nend", JobCode.RebootNeedsPerson, "Your settings say never")]
+    [InlineData(@"@program\tdump\tloose\t\t\nend", JobCode.RebootPostponed, "The program dump runs there")]
+    [InlineData("", JobCode.RebootPostponed, "It is not known what runs there: the output of its health checks is incomplete.")]
     [InlineData(@"@program\tnanny-api\tservice\tnanny-api\tfirst\nend", null, null)]
     public async Task A_checked_restart_is_called_off_unless_the_guest_names_no_obstacle(string answer, string? code, string? detail)
     {

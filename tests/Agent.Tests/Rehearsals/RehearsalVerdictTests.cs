@@ -47,10 +47,10 @@ public sealed class RehearsalVerdictTests
     [InlineData(JobOutcome.Failed, JobCode.ContainerNotRunning, "", false, JobCode.NoCopy)]
     [InlineData(JobOutcome.Interrupted, null, Installed, false, JobCode.NoCopy)]
     public void It_passes_only_when_the_update_is_installed_and_nothing_is_worse(
-        JobOutcome outcome, string? ofInstallation, string document, bool isWorse, string? code)
+        JobOutcome outcome, string? ofInstallation, string document, bool isUnhealthy, string? code)
     {
         var end = new JobEnd(outcome, null, null, DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch) { Code = ofInstallation };
-        ProbeResult[] failed = isWorse ? [new("unit dovecot.service", "failed")] : [];
+        ProbeResult[] failed = isUnhealthy ? [new("unit dovecot.service", "failed")] : [];
 
         Assert.Equal(code, RehearsalVerdict.Failure(end, document, failed)?.Code);
     }

@@ -32,7 +32,7 @@ public sealed class LostDatabaseTests
         Assert.Equal((JobCode.ProbeFailed, "13"), (report.Code, host.State.Release));
         Assert.Contains($"the {Check} has lost its data", report.Detail);
 
-        var order = job.Protection! with { Before = report.Evidence!.Before, Look = new([Check], IsWorse: true) };
+        var order = job.Protection! with { Before = report.Evidence!.Before, Look = new([Check], IsUnhealthy: true) };
         var look = new JobJournal(host.Files.Host, host.Storage.Clock).Add(new LookAgain(job.Id.Derive("look"), 60, guest.Vmid, job.Id));
         var watch = new GuestWatch(guest, job.Id, order);
         await watch.Look(new HealthChecker(host.Files.Host, guest, order, host.Storage.Clock, default), look);

@@ -102,7 +102,7 @@ public sealed class RevertJobTests
         var job = host.JobOf("apt", script);
         var checker = new HealthChecker(host.Files.Host, host.Storage.Guest, job.Protection!, host.Storage.Clock, default);
         var before = await checker.CheckBefore();
-        var protection = job.Protection! with { Before = before, Look = new(["unit dovecot.service"], IsWorse: false) };
+        var protection = job.Protection! with { Before = before, Look = new(["unit dovecot.service"], IsUnhealthy: false) };
         return job with { Source = null, HasStages = false, Protection = protection, Revert = order with { IsAutomatic = true } };
     }
 

@@ -17,11 +17,12 @@ public sealed class ByHandFormTests
     }
 
     [Theory]
-    [InlineData(CampaignStatus.Running, null, Powers.All, "You may upgrade and reboot pve1 now.", "go on")]
-    [InlineData(CampaignStatus.Running, null, Powers.Operate, "A user who may approve", null)]
-    [InlineData(CampaignStatus.Paused, "nodes", Powers.All, "Do not reboot pve1 now", "go on")]
-    [InlineData(CampaignStatus.Aborting, "online", Powers.All, "The end waits for pve1", "Stop waiting")]
-    public async Task The_note_says_what_the_person_may_do(CampaignStatus status, string? gate, Powers powers, string text, string? button)
+    [InlineData(CampaignStatus.Running, null, Permissions.All, "You may upgrade and reboot pve1 now.", "go on")]
+    [InlineData(CampaignStatus.Running, null, Permissions.Operate, "A user who may approve", null)]
+    [InlineData(CampaignStatus.Paused, "nodes", Permissions.All, "Do not reboot pve1 now", "go on")]
+    [InlineData(CampaignStatus.Aborting, "online", Permissions.All, "The end waits for pve1", "Stop waiting")]
+    public async Task The_note_says_what_the_person_may_do(
+        CampaignStatus status, string? gate, Permissions powers, string text, string? button)
     {
         GateResult[]? waits = gate is null ? null : [new(gate, GateVerdict.Wait, "Why.")];
         var node = new NodeProgress(NodeName.Parse("pve1"), NodeStep.Approval) { WaitsFor = waits };
@@ -34,7 +35,7 @@ public sealed class ByHandFormTests
         };
         await using var pages = DrawnPages.With(new SaidClient(_ => new(404, [])));
         var view = CampaignView.Of(Support.Some.Cluster(), campaign);
-        var html = await pages.Draw<HeldHostNote>(new Dictionary<string, object?> { ["Of"] = view, ["Powers"] = powers });
+        var html = await pages.Draw<HeldHostNote>(new Dictionary<string, object?> { ["Of"] = view, ["Permissions"] = powers });
         Assert.Contains(text, html, StringComparison.Ordinal);
         Assert.Equal(button is not null, html.Contains(button ?? "<button", StringComparison.Ordinal));
     }

@@ -1,5 +1,5 @@
 using System.Net;
-using NannyOrleans.Api.Dashboard.Pages.Exceptions;
+using NannyOrleans.Api.Dashboard.Pages.PackageHolds;
 using NannyOrleans.Contracts.PackageHolds;
 
 namespace NannyOrleans.Api.Tests.Dashboard;
@@ -10,7 +10,7 @@ public sealed class HoldStateDrawnTests
     public async Task The_hold_of_a_rollback_is_not_shown_as_the_lasting_hold_of_a_person()
     {
         var day = new DateTimeOffset(2026, 12, 29, 12, 0, 0, TimeSpan.Zero);
-        var hold = new ExceptionView("1", "lxc-100", ["nginx"], "Waiting for the vendor", null, false, "admin", day)
+        var hold = new HoldView("1", "lxc-100", ["nginx"], "Waiting for the vendor", null, false, "admin", day)
         {
             OfRollback = true,
             UpdateRolledBack = true,

@@ -73,7 +73,7 @@ public sealed class NeedsTests
     public void A_repair_is_information_that_follows_its_holds()
     {
         var failure = new Refusal(JobCode.RolledBack, $"{Undone} Changes since the snapshot are lost.");
-        ExceptionView own = new("another", Shop.Id, ["postgresql"], null, null, false, "admin", Sunday);
+        HoldView own = new("another", Shop.Id, ["postgresql"], null, null, false, "admin", Sunday);
         var alert = AlertOf(failure, $"home: shop: {failure.Message}");
         var facts = new NeedFacts { Alerts = [alert with { Quiet = QuietReason.Repaired }], Machines = [Shop] };
 
@@ -84,7 +84,7 @@ public sealed class NeedsTests
         Assert.Equal((null, "See why", null, false), (released.Detail, released.Help?.Text, released.Cure, released.NeedsDecision));
         Assert.True(Only(facts with { Alerts = [alert] }, own with { Id = TaskId, PackageNames = ["*"] }).NeedsDecision);
 
-        static Need Only(NeedFacts facts, params ExceptionView[] holds) =>
+        static Need Only(NeedFacts facts, params HoldView[] holds) =>
             Assert.Single(Needs.Of(facts with { Holds = holds }));
     }
 
@@ -103,7 +103,7 @@ public sealed class NeedsTests
     [Fact]
     public void The_hold_of_a_late_revert_is_counted_although_it_belongs_to_another_task()
     {
-        ExceptionView hold = new("revert", Shop.Id, ["nginx"], null, null, false, "admin", Sunday) { UpdateReverted = true };
+        HoldView hold = new("revert", Shop.Id, ["nginx"], null, null, false, "admin", Sunday) { UpdateReverted = true };
         var alert = AlertOf(new(JobCode.Reverted, Undone), $"home: shop: {Undone}");
 
         Assert.Equal("1 package held.", Assert.Single(Needs.Of(new() { Alerts = [alert], Machines = [Shop], Holds = [hold] })).Detail);
@@ -151,7 +151,7 @@ public sealed class NeedsTests
 
     [Theory]
     [InlineData(JobCode.ProbeFailed, true)]
-    [InlineData(JobCode.WorseAfterRun, true)]
+    [InlineData(JobCode.UnhealthyAfterRun, true)]
     [InlineData(JobCode.ReloadFailed, false)]
     [InlineData(JobCode.RolledBack, false)]
     [InlineData(JobCode.Reverted, false)]
@@ -323,7 +323,7 @@ public sealed class NeedsTests
     [Fact]
     public void The_list_of_packages_says_nothing_of_listed_images()
     {
-        var hold = new ExceptionView("1", Shop.Id, ["compose:shop/*", "compose:gone/web", "*"], null, null, false, "ann", Sunday);
+        var hold = new HoldView("1", Shop.Id, ["compose:shop/*", "compose:gone/web", "*"], null, null, false, "ann", Sunday);
         var selection = new UpdateSelection();
         selection.Take([], [hold], [], [new(Shop.Id, "shop", Home, "compose", "compose:shop/web", default)]);
         Assert.Equal(["compose:gone/web"], selection.OtherHolds.Select(held => held.Name));

@@ -105,7 +105,7 @@ public sealed class OneListTests
         "/api/agents" => Answer(new[] { Shop, Wiki }, total),
         "/api/updates" => Answer(new[] { Package(Wiki, "curl") }, 1),
         "/api/applications" => Answer(new[] { Image, Helper with { Needs = [ApplicationRow.AllowCommands] } }, 2),
-        "/api/packages/exceptions" => Answer(new[] { new ExceptionView("1", Wiki.Id, ["cu*"], null, null, false, "ann", Noon) }, 1),
+        "/api/packages/exceptions" => Answer(new[] { new HoldView("1", Wiki.Id, ["cu*"], null, null, false, "ann", Noon) }, 1),
         _ => new(200, "[]"u8.ToArray()),
     });
 

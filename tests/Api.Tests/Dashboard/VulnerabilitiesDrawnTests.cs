@@ -103,7 +103,7 @@ public sealed class VulnerabilitiesDrawnTests
         var leftover = Openssl with { State = FindingState.LeftOver };
         var groups = fixes.Append(leftover).Select(fix => new FindingGroup(
             fix.Release, default, [new("CVE-2099-1001", fix.Source, fix.Packages, "1", Fixed: null, fix.State)], fix.Machines));
-        var updatable = new Sight(new HashSet<ClusterId> { Home });
+        var updatable = new ClusterScope(new HashSet<ClusterId> { Home });
         var (answer, _) = FindingMerging.GetPage(new(), [new([.. groups], [], 3)], HeldFixes.None, new(0, 25, 100), updatable, Day);
         await using var pages = DrawnPages.With(ClientWith(Clean));
 

@@ -61,14 +61,14 @@ internal static class LimitsPage
         ],
         ["Holds"] =
         [
-            new("Holds that users make", "PackageExceptions.MaxCount"),
-            new("Names in all these holds", "PackageExceptions.MaxNames"),
+            new("Holds that users make", "HoldRules.MaxCount"),
+            new("Names in all these holds", "HoldRules.MaxNames"),
             new("Names in all holds of rollbacks; beyond it, a rollback holds all packages of its machine",
-                "PackageExceptions.MaxRollbackNames"),
+                "HoldRules.MaxRollbackNames"),
             new("Held, skipped and named packages of one machine, with those of its groups", "PackagePattern.MaxCount"),
             new("A name or pattern", "PackagePattern.MaxLength", "characters"),
-            new("The reason of a hold", "ExceptionRequest.MaxReason", "characters"),
-            new("Time for which an expired hold is listed", "PackageExceptions.ExpiredKept"),
+            new("The reason of a hold", "HoldRequest.MaxReason", "characters"),
+            new("Time for which an expired hold is listed", "HoldRules.ExpiredKept"),
         ],
         ["Protection and applications"] =
         [

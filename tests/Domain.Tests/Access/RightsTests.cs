@@ -11,16 +11,17 @@ public sealed class RightsTests
     private static readonly ClusterId Machine = ClusterId.Parse("m0123456789abcdef");
 
     [Theory]
-    [InlineData("", Powers.None, Powers.None, "nobody said anything")]
-    [InlineData("viewer", Powers.View, Powers.View, "everywhere")]
-    [InlineData("operator", Powers.View | Powers.Operate, Powers.View | Powers.Operate, "who operates sees")]
-    [InlineData("approver", Powers.View | Powers.Approve, Powers.View | Powers.Approve, "who approves does not operate")]
-    [InlineData("supervisor", Powers.View | Powers.Operate | Powers.Force, Powers.View | Powers.Operate | Powers.Force, "not every operator may force")]
-    [InlineData("administrator", Powers.All, Powers.All, "all")]
-    [InlineData("operator@caaaaaaaaaaaaaaaa", Powers.View | Powers.Operate, Powers.None, "the other cluster is not there")]
-    [InlineData("viewer operator@cbbbbbbbbbbbbbbbb", Powers.View, Powers.View | Powers.Operate, "more on one")]
-    [InlineData("operator@caaaaaaaaaaaaaaaa approver@caaaaaaaaaaaaaaaa", Powers.View | Powers.Operate | Powers.Approve, Powers.None, "two roles on one")]
-    public void Roles_add_up_where_they_are_given(string grants, Powers onA, Powers onB, string why)
+    [InlineData("", Permissions.None, Permissions.None, "nobody said anything")]
+    [InlineData("viewer", Permissions.View, Permissions.View, "everywhere")]
+    [InlineData("operator", Permissions.View | Permissions.Operate, Permissions.View | Permissions.Operate, "who operates sees")]
+    [InlineData(
+        "approver", Permissions.View | Permissions.Approve, Permissions.View | Permissions.Approve, "who approves does not operate")]
+    [InlineData("supervisor", Permissions.View | Permissions.Operate | Permissions.Force, Permissions.View | Permissions.Operate | Permissions.Force, "not every operator may force")]
+    [InlineData("administrator", Permissions.All, Permissions.All, "all")]
+    [InlineData("operator@caaaaaaaaaaaaaaaa", Permissions.View | Permissions.Operate, Permissions.None, "the other cluster is not there")]
+    [InlineData("viewer operator@cbbbbbbbbbbbbbbbb", Permissions.View, Permissions.View | Permissions.Operate, "more on one")]
+    [InlineData("operator@caaaaaaaaaaaaaaaa approver@caaaaaaaaaaaaaaaa", Permissions.View | Permissions.Operate | Permissions.Approve, Permissions.None, "two roles on one")]
+    public void Roles_add_up_where_they_are_given(string grants, Permissions onA, Permissions onB, string why)
     {
         var rights = new Rights(Read(grants));
         Assert.True((onA, onB) == (rights.On(A), rights.On(B)), why);
@@ -33,7 +34,7 @@ public sealed class RightsTests
     [InlineData("", false, false, false)]
     public void What_no_role_reaches_is_not_seen(string grants, bool seesA, bool seesB, bool seesMachine)
     {
-        var sight = new Rights(Read(grants)).Sight;
+        var sight = new Rights(Read(grants)).ClusterScope;
         Assert.Equal((seesA, seesB, seesMachine), (sight.Sees(A), sight.Sees(B), sight.Sees(Machine)));
     }
 
@@ -54,7 +55,7 @@ public sealed class RightsTests
         {
             Assert.Equal(rights.Everywhere, rights.Everywhere & rights.On(cluster));
             Assert.Equal(rights.On(cluster), rights.On(cluster) & rights.Anywhere);
-            Assert.Equal(rights.On(cluster).HasFlag(Powers.Operate), rights.Allowed(Powers.Operate).Sees(cluster));
+            Assert.Equal(rights.On(cluster).HasFlag(Permissions.Operate), rights.Allowed(Permissions.Operate).Sees(cluster));
         }
     });
 
@@ -79,7 +80,7 @@ public sealed class RightsTests
 
     private static Gen<Grant[]> GenGrants => GenGrant.Array[0, 5];
 
-    private static Gen<Powers> GenPermission => Gen.Int[0, (int)Powers.All].Select(bits => (Powers)bits);
+    private static Gen<Permissions> GenPermission => Gen.Int[0, (int)Permissions.All].Select(bits => (Permissions)bits);
 
     private static Grant[] Read(string grants) =>
     [

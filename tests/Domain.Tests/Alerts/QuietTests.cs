@@ -87,7 +87,7 @@ public sealed class QuietTests
         var down = Checked with { Aftercare = new(Id(1), Noon, Noon, ["port"]) { Problem = "Port 80 is closed." } };
         var view = With(down);
 
-        Last(hours, new FleetAlerts(view, RosterOf(view), new()) { ComingRepairs = [Id(1)] }.OfWorse().Single());
+        Last(hours, new FleetAlerts(view, RosterOf(view), new()) { ComingRepairs = [Id(1)] }.OfUnhealthy().Single());
         Last(hours: 1);
 
         Assert.Equal((quiet, "Error Resolved"), Sent);
@@ -183,7 +183,7 @@ public sealed class QuietTests
         Assert.True((rules[0] with { Kinds = ["task-failed"] }).Matches(alert));
         Assert.False(alert.IsInformation);
         Assert.True(new FleetAlerts(view, RosterOf(view), new()).OfFailure(task with { WasWatched = true }).IsInformation);
-        Alert[] muted = [.. new FleetAlerts(view, RosterOf(view), new()).OfWorse()];
+        Alert[] muted = [.. new FleetAlerts(view, RosterOf(view), new()).OfUnhealthy()];
         Assert.Null(new FleetAlerts(view, RosterOf(view), new()) { Muted = muted }.OfFailure(task).Quiet);
     }
 

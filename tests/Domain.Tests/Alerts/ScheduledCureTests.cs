@@ -92,8 +92,8 @@ public sealed class ScheduledCureTests
     }
 
     [Theory]
-    [InlineData(JobCode.RestartPostponed, 20, false)]
-    [InlineData(JobCode.RestartPostponed, 21, true)] // three windows have passed
+    [InlineData(JobCode.RebootPostponed, 20, false)]
+    [InlineData(JobCode.RebootPostponed, 21, true)] // three windows have passed
     [InlineData(JobCode.UnsupportedJob, 6.5, true)]
     public void Old_code_waits_for_a_job_but_not_for_ever(string code, double days, bool isAlert)
     {
@@ -107,8 +107,8 @@ public sealed class ScheduledCureTests
     {
         var book = new ScheduleBook { Schedules = [Restarts] };
 
-        var alert = Assert.Single(Find(book, days: 6.5, new(JobCode.RestartNeedsPerson, "apache2 needs a passphrase.")));
-        var later = Find(book, days: 40, new(JobCode.RestartPostponed, "It is locked."), open: [alert]);
+        var alert = Assert.Single(Find(book, days: 6.5, new(JobCode.RebootNeedsPerson, "apache2 needs a passphrase.")));
+        var later = Find(book, days: 40, new(JobCode.RebootPostponed, "It is locked."), open: [alert]);
 
         Assert.Equal("lab: outdated libraries are still in use on web-01, and no schedule can restart it. apache2 needs a passphrase", alert.Text);
         Assert.Equal(alert, Assert.Single(later, found => found.Kind is VerdictAlerts.RestartNeeded));
@@ -255,7 +255,7 @@ public sealed class ScheduledCureTests
         var start = Noon.AddDays(6);
         RunSummary[] runs = status is null ? [] : [new(Id(1), status.Value, start, start.AddHours(4)) { EndedAt = start.AddMinutes(30) }];
 
-        Assert.Equal(waits, OldCodeRestarts.IsInstalling(Weekly, runs, start.AddMinutes(minutes)));
+        Assert.Equal(waits, OldCodeReboots.IsInstalling(Weekly, runs, start.AddMinutes(minutes)));
     }
 
     // A security update and old code are there since noon. The last run of restarts has skipped the guest.

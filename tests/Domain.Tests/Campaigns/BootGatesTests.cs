@@ -70,9 +70,9 @@ public sealed class BootGatesTests
         var alone = new ClusterPicture([picture.Nodes[0]]);
         const string Reason = "The ZFS pool rpool of pve1 is DEGRADED. The node may not come back from a reboot. See zpool status there.";
 
-        Assert.Equal(Reason, RestartGates.Of(Some.Pve1, picture, RestartGates.Others(null), Some.Noon).Reasons());
-        Assert.Equal(Reason, RestartGates.OfSingleHost(alone).Reasons());
-        Assert.Empty(RestartGates.OfSingleHost(new([WithPool("ONLINE").Nodes[0]])));
+        Assert.Equal(Reason, RebootGates.Of(Some.Pve1, picture, RebootGates.Others(null), Some.Noon).Reasons());
+        Assert.Equal(Reason, RebootGates.OfSingleHost(alone).Reasons());
+        Assert.Empty(RebootGates.OfSingleHost(new([WithPool("ONLINE").Nodes[0]])));
     }
 
     [Theory]

@@ -13,7 +13,7 @@ public sealed class BusyContainerTests
     {
         Kind = OperationKind.CampaignStep,
         Status = OperationStatus.Failed,
-        Failure = new(RestartGates.NotReady, Tasks),
+        Failure = new(RebootGates.NotReady, Tasks),
     };
 
     private int jobs = 1;

@@ -60,8 +60,8 @@ public sealed class ByHandTests
 
     [Theory]
     [InlineData(2, HeldHost.MayRestart)]
-    [InlineData(31, HeldHost.DoNotRestart)]
-    [InlineData(null, HeldHost.DoNotRestart)]
+    [InlineData(31, HeldHost.DoNotReboot)]
+    [InlineData(null, HeldHost.DoNotReboot)]
     public void The_permission_to_restart_needs_a_recent_look(int? age, string state)
     {
         var world = Calm(World.Begin(Eight));
@@ -84,7 +84,7 @@ public sealed class ByHandTests
 
     [Theory]
     [InlineData("HEALTH_WARN", HeldHost.Offline)]
-    [InlineData("HEALTH_ERR", HeldHost.DoNotRestart)]
+    [InlineData("HEALTH_ERR", HeldHost.DoNotReboot)]
     public void What_HA_and_Ceph_say_of_the_offline_host_is_expected(string health, string state)
     {
         var world = Calm(Do(Calm(World.Begin(Eight)) with { Faults = 1 }, "n0 loses power"));
@@ -123,7 +123,7 @@ public sealed class ByHandTests
         world = Calm(Do(world, "a user approves"));
         Assert.Equal(HeldHost.MayRestart, Held(world).State);
         world = Calm(Do(world with { Now = world.Now.AddHours(1), Faults = 1 }, "n2 loses power"));
-        Assert.Equal((CampaignStatus.Running, HeldHost.DoNotRestart), (world.Campaign.Status, Held(world).State));
+        Assert.Equal((CampaignStatus.Running, HeldHost.DoNotReboot), (world.Campaign.Status, Held(world).State));
     }
 
     [Fact]

@@ -175,10 +175,10 @@ public sealed class CephStepsTests
         var (own, other) = (JobId.Parse("01JDMT2Q4N0000000000000001"), JobId.Parse("01JDMT2Q4N0000000000000002"));
         var during = between with { Nodes = [between.Nodes[0] with { Work = [new(own, NodeWork.RestartCeph, Some.Pve1)] }] };
 
-        Assert.Null(RestartGates.DaemonRestarts(campaign, other));
-        Assert.Equal(GateVerdict.Wait, RestartGates.DaemonRestarts(between, other)?.Verdict);
-        Assert.Equal(GateVerdict.Wait, RestartGates.DaemonRestarts(during, other)?.Verdict);
-        Assert.Null(RestartGates.DaemonRestarts(during, own));
+        Assert.Null(RebootGates.DaemonRestarts(campaign, other));
+        Assert.Equal(GateVerdict.Wait, RebootGates.DaemonRestarts(between, other)?.Verdict);
+        Assert.Equal(GateVerdict.Wait, RebootGates.DaemonRestarts(during, other)?.Verdict);
+        Assert.Null(RebootGates.DaemonRestarts(during, own));
     }
 
     [Fact]
@@ -189,7 +189,7 @@ public sealed class CephStepsTests
 
         Assert.Equal(
             "No reboot expected (Ceph's daemons restart one by one)",
-            RestartForecast.Of(Order, plan, picture.Find(Some.Pve1), ["ceph-osd"], areAllKnown: true).Text);
+            RebootForecast.Of(Order, plan, picture.Find(Some.Pve1), ["ceph-osd"], areAllKnown: true).Text);
     }
 
     private CampaignState RestartAll(string[] stayOld)

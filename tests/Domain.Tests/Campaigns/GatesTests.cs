@@ -57,7 +57,7 @@ public sealed class GatesTests
         Assert.Equal(
             "A reboot of pve1 could cost its guests a backup: the backup job a is due.",
             Gates.BeforeTakeDown(Campaign, Some.Pve1, picture, Some.Noon).Reasons());
-        Assert.False(RestartGates.Of(Some.Pve1, picture, RestartGates.Others(null), Some.Noon).Hold());
+        Assert.False(RebootGates.Of(Some.Pve1, picture, RebootGates.Others(null), Some.Noon).Hold());
         Assert.True(Gates.BeforePatch(Campaign, Some.Pve1, picture, Some.Noon).Hold());
         Assert.True(Gates.BeforeTakeDown(emptied, Some.Pve1, picture, Some.Noon).Hold());
         var resumed = Campaign with { Nodes = [new(Some.Pve1, NodeStep.Ready) { Guests = [] }] };

@@ -16,8 +16,8 @@ public sealed class GuestProbesTests
 
     private static readonly OperationRecord Pending = Some.Operation() with { CreatedAt = Some.Noon };
     private static readonly OperationRecord Well = Pending with { Status = OperationStatus.Succeeded };
-    private static readonly OperationRecord Worse =
-        Pending with { Status = OperationStatus.Failed, Failure = new(JobCode.WorseAfterRestart, "Apache waits.") };
+    private static readonly OperationRecord Unhealthy =
+        Pending with { Status = OperationStatus.Failed, Failure = new(JobCode.UnhealthyAfterReboot, "Apache waits.") };
 
     [Fact]
     public void No_guest_leaves_before_the_probes_have_ended_or_their_time_is_over()
@@ -53,7 +53,7 @@ public sealed class GuestProbesTests
         campaign = Looked(campaign, 20);
 
         Assert.Equal(ProbingStage.After, campaign.Probing!.Stage);
-        Assert.Equal(CampaignStatus.Halted, Looked(Taken(campaign, Worse, 21), 21).Status);
+        Assert.Equal(CampaignStatus.Halted, Looked(Taken(campaign, Unhealthy, 21), 21).Status);
         Assert.Equal(ProbingStage.Before, Looked(Taken(campaign, Well, 21), 21).Probing!.Stage);
     }
 
@@ -76,7 +76,7 @@ public sealed class GuestProbesTests
     [InlineData(JobCode.ContainerNotRunning, CampaignStatus.Running)] // its owner has stopped it
     public void A_guest_that_passed_before_and_has_no_result_now_halts(string? code, CampaignStatus status)
     {
-        var task = code is null ? Pending : Worse with { Failure = new(code, "No result.") };
+        var task = code is null ? Pending : Unhealthy with { Failure = new(code, "No result.") };
 
         var campaign = Looked(Taken(Looked(Coming(), 0), task, 12), 12);
 
@@ -100,7 +100,7 @@ public sealed class GuestProbesTests
         campaign = Looked(campaign, 2);
 
         Assert.Equal(ProbingStage.After, campaign.Probing!.Stage);
-        Assert.Equal(CampaignStatus.Halted, Looked(Taken(campaign, Worse, 3), 3).Status);
+        Assert.Equal(CampaignStatus.Halted, Looked(Taken(campaign, Unhealthy, 3), 3).Status);
         Assert.Equal(NodeStep.Skipped, Looked(Taken(campaign, Well, 3), 3).Nodes[0].Step);
     }
 
@@ -113,7 +113,7 @@ public sealed class GuestProbesTests
         FailurePolicy policy, int? stopAfter, CampaignStatus status)
     {
         var coming = Coming() with { Order = new(PatchMode.Apply, "admin") { OnFailure = policy } };
-        var campaign = Looked(Taken(Looked(coming, 0), Worse, 2, new Group("db") { StopAfterFailures = stopAfter }), 2);
+        var campaign = Looked(Taken(Looked(coming, 0), Unhealthy, 2, new Group("db") { StopAfterFailures = stopAfter }), 2);
         Assert.Equal((status, Failed), (campaign.Status, campaign.Nodes[0].Note));
         Assert.Equal(policy is FailurePolicy.Stop, campaign.Harm is not null);
         Assert.Contains("101 guest-101: Apache waits.", campaign.News.Select(news => news.Text));
@@ -125,7 +125,8 @@ public sealed class GuestProbesTests
     [Fact]
     public void A_service_that_waits_for_its_passphrase_is_no_harm()
     {
-        var waiting = Worse with { Evidence = new() { StillFailing = [new("unit tls.service", "it waits for a password or passphrase")] } };
+        var waiting =
+            Unhealthy with { Evidence = new() { StillFailing = [new("unit tls.service", "it waits for a password or passphrase")] } };
 
         var campaign = Looked(Taken(Looked(Coming(), 0), waiting, 2), 2);
 
@@ -141,7 +142,7 @@ public sealed class GuestProbesTests
 
         campaign = Looked(campaign, 61);
         Assert.True(GuestProbes.Due(campaign)!.IsRepeat);
-        Assert.Equal(CampaignStatus.Halted, Looked(Taken(campaign, Worse, 62), 62).Status);
+        Assert.Equal(CampaignStatus.Halted, Looked(Taken(campaign, Unhealthy, 62), 62).Status);
         Assert.Equal(NodeStep.Done, Looked(Taken(campaign, Well, 62), 62).Nodes[0].Step);
     }
 
@@ -151,7 +152,7 @@ public sealed class GuestProbesTests
         var campaign = Looked(CampaignMachine.Abort(Coming(), "admin", Some.Noon).Value!, 0);
         Assert.True(campaign.IsOver);
         Assert.NotNull(GuestProbes.Due(campaign));
-        Assert.EndsWith(Failed, Taken(campaign, Worse, 1).Nodes[0].Note);
+        Assert.EndsWith(Failed, Taken(campaign, Unhealthy, 1).Nodes[0].Note);
     }
 
     private static CampaignState Ready() => new()

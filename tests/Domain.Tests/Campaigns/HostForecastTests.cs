@@ -30,7 +30,7 @@ public sealed class HostForecastTests
         Assert.Equal("No reboot (the cluster would lose quorum)",
             Text(Order with { WithoutQuorum = WithoutQuorum.PatchOnly }, Seen.Cluster(1, 1)));
         var unsure = Cluster().With("pve1", node => node with { RebootRequired = null });
-        Assert.Equal(RestartOutlook.Unknown, Of(Order, unsure, ["mc", "vim"]).Restart.Outlook);
+        Assert.Equal(RebootOutlook.Unknown, Of(Order, unsure, ["mc", "vim"]).Restart.Outlook);
 
         static string Text(CampaignOrder order, ClusterPicture picture) => Of(order, picture, [Kernel, "mc"]).Restart.Text;
     }

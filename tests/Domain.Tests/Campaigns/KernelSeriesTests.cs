@@ -68,7 +68,7 @@ public sealed class KernelSeriesTests
     [Fact]
     public void A_kernel_that_has_failed_is_held_on_every_node_while_other_series_keep_their_fixes()
     {
-        var reboot = Some.Operation() with { Vmid = null, Work = WorkKind.Restart, Evidence = new() { FailedKernel = Next } };
+        var reboot = Some.Operation() with { Vmid = null, Work = WorkKind.Reboot, Evidence = new() { FailedKernel = Next } };
 
         var hold = RollbackHolds.OfFailedKernel(reboot, Some.Noon)!;
 

@@ -39,7 +39,7 @@ public sealed class NextBootTests
             _ => Both,
         };
         var held = situation.StartsWith("held", StringComparison.Ordinal) ? "kernel-series" : situation;
-        var hold = new PackageExceptionApplied("1", [held], null);
+        var hold = new AppliedHold("1", [held], null);
         var picture = Seen.Cluster(1, 1, 1)
             .With("pve1", node => node with { Boot = boot, Holds = [hold], KernelRunning = situation is "held, and running" ? New : Old })
             .With("pve1", node => node with { KernelNewest = New })

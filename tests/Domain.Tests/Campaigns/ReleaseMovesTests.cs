@@ -22,7 +22,7 @@ public sealed class ReleaseMovesTests
     [InlineData("989", GuestWay.Migrate, "pve3", DowntimeKind.MovedTwice)]
     [InlineData("898", GuestWay.Migrate, "pve3", DowntimeKind.MovedTwice)] // from there it can come back
     [InlineData("899", GuestWay.Migrate, "pve2", DowntimeKind.MovedOnce)]
-    [InlineData("988", GuestWay.ShutDown, null, DowntimeKind.WholeRestart)]
+    [InlineData("988", GuestWay.ShutDown, null, DowntimeKind.WholeReboot)]
     [InlineData("98?", GuestWay.ShutDown, null, DowntimeKind.Unknown)]
     [InlineData("?89", GuestWay.ShutDown, null, DowntimeKind.Unknown)]
     [InlineData("9?9", GuestWay.Migrate, "pve2", DowntimeKind.MovedTwice)] // not known to be mixed
@@ -70,7 +70,7 @@ public sealed class ReleaseMovesTests
     public void A_restart_without_a_campaign_is_refused_where_HA_could_move_a_guest_down(string releases, bool isOfHa, bool isAllowed)
     {
         var picture = Cluster(releases, isOfHa ? OfHa : Seen.Guest(100));
-        Assert.Equal(isAllowed, RestartGates.Of(Some.Pve1, picture, RestartGates.Others(null), Some.Noon).Hold());
+        Assert.Equal(isAllowed, RebootGates.Of(Some.Pve1, picture, RebootGates.Others(null), Some.Noon).Hold());
     }
 
     [Theory]

@@ -30,7 +30,7 @@ public sealed class SnapshotClearingTests
 
         Assert.Equal([Vm.Name], SnapshotClearing.GuestsOf(kept));
         Assert.Equal([Vm.Name], SnapshotClearing.GuestsOf(removed));
-        Assert.Equal(DowntimeKind.WholeRestart, Downtime(kept).Kind);
+        Assert.Equal(DowntimeKind.WholeReboot, Downtime(kept).Kind);
         Assert.Equal("Live migration, no downtime. Its snapshots are removed first.", Downtime(removed).Text);
         Assert.Empty(SnapshotClearing.GuestsOf(CampaignPlan.Of(Keeping with { Reboot = RebootPolicy.Never }, picture, null, Some.Noon)));
 

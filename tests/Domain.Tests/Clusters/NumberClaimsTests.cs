@@ -73,7 +73,7 @@ public sealed class NumberClaimsTests
         Report(Pve2, Whole, Container());
 
         Assert.Equal([Pve1, Pve2], Shown.ClaimedBy!);
-        var gates = RestartGates.Of(Pve1, ClusterPictures.Of(index, pace: null, now), RestartGates.Others(null), now);
+        var gates = RebootGates.Of(Pve1, ClusterPictures.Of(index, pace: null, now), RebootGates.Others(null), now);
         Assert.StartsWith("pve1 and pve2 each have a guest 100.", gates.Single(gate => gate.Name is "nodes").Reason);
     }
 

@@ -15,7 +15,7 @@ public sealed class CheckAfterRunTests
         Follows = Id(9),
         IsScheduledCheck = true,
         Status = OperationStatus.Failed,
-        Failure = new(JobCode.WorseAfterRun, "The site answers 500."),
+        Failure = new(JobCode.UnhealthyAfterRun, "The site answers 500."),
         Evidence = new() { Before = [new("site")], StillFailing = [new("site", "500")] },
         CompletedAt = Noon,
     };
@@ -25,13 +25,13 @@ public sealed class CheckAfterRunTests
     {
         var mark = WatchLedger.Take(null, Failed with { ChangedByRun = ["db", "dns"] })!;
 
-        Assert.Equal(new(JobCode.WorseAfterRun, "The site answers 500. The run changed db, dns."), mark.Failure!.Failure);
+        Assert.Equal(new(JobCode.UnhealthyAfterRun, "The site answers 500. The run changed db, dns."), mark.Failure!.Failure);
         Assert.DoesNotContain("roll", mark.LeftAlone("app")!.Message, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("site", 1, JobCode.ProbeFailed)]
-    [InlineData("unit cron.service", 2, JobCode.WorseAfterRun)]
+    [InlineData("unit cron.service", 2, JobCode.UnhealthyAfterRun)]
     public void The_guests_own_update_is_only_blamed_for_what_it_has_restarted(string restarted, int blamed, string code)
     {
         var mark = WatchLedger.Take(new UpdateWatch(Id(1), Noon, Noon.AddMinutes(2), [restarted]), Failed)!;

@@ -115,7 +115,7 @@ public sealed class HostReadinessTests
         var diagnosis = Asked(Host) with { Job = new Diagnose(Id(9), 60, Vmid: null) { UpgradeCheck = isCheck } };
         var restart = Entry(2) with { Job = new RebootHost(Id(2), 60), IsHeld = true };
 
-        Assert.Equal(!isCheck, HeldRestarts.IsAtItsTurn(new() { Outbox = [diagnosis, restart] }, restart));
+        Assert.Equal(!isCheck, HeldReboots.IsAtItsTurn(new() { Outbox = [diagnosis, restart] }, restart));
     }
 
     [Fact]

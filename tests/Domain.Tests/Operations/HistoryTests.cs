@@ -12,8 +12,8 @@ public sealed class HistoryTests
     [InlineData(WorkKind.Install, "no-space", true)]
     [InlineData(WorkKind.Install, "container-not-running", false)]
     [InlineData(WorkKind.Check, "no-space", false)]
-    [InlineData(WorkKind.Restart, null, true)]
-    [InlineData(WorkKind.Restart, JobCode.RestartPostponed, false)]
+    [InlineData(WorkKind.Reboot, null, true)]
+    [InlineData(WorkKind.Reboot, JobCode.RebootPostponed, false)]
     [InlineData(WorkKind.Rollback, null, true)]
     [InlineData(WorkKind.CampaignStep, null, true)] // the guest was shut down for its node's reboot
     [InlineData(WorkKind.Probe, null, false)]

@@ -74,7 +74,7 @@ public sealed class StoredWorkTests
     public void A_batch_of_restarts_and_the_task_of_a_source_lose_their_disguises()
     {
         const string Stored = """{"order":{"mode":"dry-run","exclusions":[]},"restart":"New kernel"}""";
-        Assert.Equal(WorkKind.Restart, JsonSerializer.Deserialize<BatchState>(Stored, Json)!.Work);
+        Assert.Equal(WorkKind.Reboot, JsonSerializer.Deserialize<BatchState>(Stored, Json)!.Work);
         Assert.Equal(["mc"], JsonSerializer.Deserialize<Pins>("""{"versions":[],"excluded":["mc","**"]}""", Json)!.Excluded);
     }
 

@@ -195,7 +195,7 @@ public sealed class BadUpdateHoldTests
     private static ExceptionRecord HoldOf(OperationRecord update) => RollbackHolds.Of(update, [update], [], Noon)!;
 
     private static ExceptionRecord EditReason(ExceptionRecord hold, string? reason) =>
-        PackageExceptions.Change([hold], hold.Id, new(PackageNames: null, new(reason), ExpiresAt: null), Noon).Value!.Single();
+        HoldRules.Change([hold], hold.Id, new(PackageNames: null, new(reason), ExpiresAt: null), Noon).Value!.Single();
 
     private bool IsReleasedByInstalling(ExceptionRecord hold)
     {

@@ -67,14 +67,14 @@ public sealed class ProjectOutcomeTests
     [Theory]
     [InlineData("container books-web-1", true)]
     [InlineData(null, false)]
-    public void A_guest_that_is_still_wrong_after_its_rollback_is_worse(string? probe, bool isWorse)
+    public void A_guest_that_is_still_wrong_after_its_rollback_is_worse(string? probe, bool isUnhealthy)
     {
         ProbeResult[] still = probe is null ? [] : [new(probe, "it restarts again and again")];
         var update = Ended(Both, isDbBlamed: true, new() { Failed = [Broken], RolledBack = true, StillFailing = still });
 
         var ledger = UpdateLedger.Take(new(null, null), update);
 
-        Assert.Equal(isWorse, ledger.Watch is { IsWorse: true, Probes: ["container books-web-1"] });
+        Assert.Equal(isUnhealthy, ledger.Watch is { IsUnhealthy: true, Probes: ["container books-web-1"] });
         Assert.Equal(UpdateOutcome.RolledBack, UpdateLedger.OutcomeOf(update, ledger));
     }
 
@@ -90,7 +90,7 @@ public sealed class ProjectOutcomeTests
 
         var chosen = Assert.Single(marked, option => option.IsDefault);
         Assert.Equal((ofDb, update.Id), (chosen.Point, chosen.Update!.Id));
-        Assert.DoesNotContain(marked, option => option.IsOfWorseGuest);
+        Assert.DoesNotContain(marked, option => option.IsOfUnhealthyGuest);
     }
 
     private static OperationRecord Ended(string members, bool isDbBlamed, Evidence evidence)

@@ -102,10 +102,10 @@ public sealed class ProtectionTests
             [Merge(skipping), Merge(entry, HoldWeb("")), Merge(entry, HoldWeb("") with { Versions = null })],
             job => Assert.Equal(["tls=2"], job.HeldVersions));
 
-        PatchJob Merge(OutboxEntry asked, params PackageExceptionApplied[] others) =>
+        PatchJob Merge(OutboxEntry asked, params AppliedHold[] others) =>
             (PatchJob)PatchEntries.Merge(asked, [hold], others).Value!.Job;
 
-        static PackageExceptionApplied HoldWeb(string version) =>
+        static AppliedHold HoldWeb(string version) =>
             new("other", ["web"], null) { Versions = new Dictionary<string, string> { ["web"] = version } };
     }
 
@@ -127,14 +127,14 @@ public sealed class ProtectionTests
     public void Releasing_one_package_of_a_rollback_leaves_the_others_held_until_their_next_version()
     {
         var hold = RollbackHolds.Of(Some.Operation(), [End(Some.Entry(1, PatchMode.Apply), "apply", web: "2")], [], Some.Noon)!;
-        var rest = PackageExceptions.Change([hold], hold.Id, new(["web"], null, null), Some.Noon).Value!;
+        var rest = HoldRules.Change([hold], hold.Id, new(["web"], null, null), Some.Noon).Value!;
         Assert.True(rest is [{ IsOfRollback: true, PackageNames: ["web"], Versions.Count: 1 }]);
-        var again = PackageExceptions.Change(rest, hold.Id, new(["web"], null, null), Some.Noon).Value!;
+        var again = HoldRules.Change(rest, hold.Id, new(["web"], null, null), Some.Noon).Value!;
         Assert.True(again is [{ IsOfRollback: true, Versions.Count: 1 }]);
         var check = PatchEntries.Merge(Some.Entry(3).From(OperationOrigin.Automatic), rest).Value!;
         Assert.Empty(RollbackHolds.Release(rest, End(check, "dry-run", web: "3")));
 
-        var own = PackageExceptions.Change([hold], hold.Id, new(["web", "vim"], null, null), Some.Noon).Value!;
+        var own = HoldRules.Change([hold], hold.Id, new(["web", "vim"], null, null), Some.Noon).Value!;
         Assert.True(own is [{ IsOfRollback: false, Versions: null }]);
     }
 

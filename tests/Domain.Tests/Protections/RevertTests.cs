@@ -50,7 +50,7 @@ public sealed class RevertTests
             "Health checks failed after the update: nginx.service failed: exit-code. Restarting nginx did not help. "
             + "Reverting libssl did not help. Not rolled back: a rollback would discard the data.",
             update.Failure!.Message);
-        Assert.True(ledger.Watch is { IsWorse: true, IsRepairDue: false });
+        Assert.True(ledger.Watch is { IsUnhealthy: true, IsRepairDue: false });
     }
 
     [Theory]
@@ -106,7 +106,7 @@ public sealed class RevertTests
             Assert.Equal(new(update.Id) { IsAutomatic = true, IsRepeat = isRepeat }, option.OrderRepair(ledger.Watch));
             Repair(update, RepairReport.Nothing with { Restarted = ["nginx"], IsHealthy = true });
             Check(update, [new(Nginx, FollowUpComparison.JustStarted)]);
-            Assert.True(ledger.Watch is { IsWorse: true, IsRepairDue: false });
+            Assert.True(ledger.Watch is { IsUnhealthy: true, IsRepairDue: false });
             Check(update, Down);
         }
 
@@ -149,8 +149,8 @@ public sealed class RevertTests
     {
         var update = Update(new() { Failed = [] });
 
-        var reboot = Entry(++number).Operation with { Work = WorkKind.Restart, Origin = origin };
-        End(reboot, new() { StillFailing = Down }, JobCode.WorseAfterRestart);
+        var reboot = Entry(++number).Operation with { Work = WorkKind.Reboot, Origin = origin };
+        End(reboot, new() { StillFailing = Down }, JobCode.UnhealthyAfterReboot);
 
         Assert.Equal(isDue, ledger.Watch!.NeedsRepair(now));
         Assert.True(ListSuspects(update).Single().OrderRepair(ledger.Watch).IsUncertain);
@@ -183,7 +183,7 @@ public sealed class RevertTests
         var update = Update(new() { Failed = [] });
         update = update with { Findings = update.Findings! with { Saved = new(3, []) { BootDays = 35 } } };
 
-        var reboot = End(Entry(++number).Operation with { Work = WorkKind.Restart }, new() { StillFailing = [], Watched = [Nginx] });
+        var reboot = End(Entry(++number).Operation with { Work = WorkKind.Reboot }, new() { StillFailing = [], Watched = [Nginx] });
         Check(reboot, staysHealthy ? [] : Down);
         Check(reboot, []);
 
@@ -211,7 +211,7 @@ public sealed class RevertTests
     public void The_search_stops_at_an_update_that_could_not_be_installed_again(bool isLeftReverted)
     {
         var update = Update(new() { Failed = [] });
-        End(Follow(update) with { Work = WorkKind.Restart }, new() { StillFailing = Down }, JobCode.WorseAfterRestart);
+        End(Follow(update) with { Work = WorkKind.Reboot }, new() { StillFailing = Down }, JobCode.UnhealthyAfterReboot);
 
         var repair = Follow(update) with { Work = WorkKind.Revert, HasOlderSuspect = true };
         End(repair, new() { Repair = isLeftReverted ? InVain : RepairReport.Nothing }, JobCode.RevertFailed);
@@ -241,7 +241,7 @@ public sealed class RevertTests
         var task = Follow(Entry(++number).Operation) with { Work = WorkKind.Probe, IsScheduledCheck = true };
         var repair = isPostponed ? RepairReport.Nothing with { IsPostponed = true } : null;
 
-        var check = End(task, new() { StillFailing = Down, Repair = repair }, JobCode.WorseAfterRun);
+        var check = End(task, new() { StillFailing = Down, Repair = repair }, JobCode.UnhealthyAfterRun);
 
         Assert.Equal((true, isPostponed), (ledger.Watch!.NeedsRepair(now), LateRepairs.MayOnlyRestart(ledger.Watch, check)));
     }

@@ -14,13 +14,13 @@ public sealed class RollbackHoldLimitTests
         IReadOnlyList<ExceptionRecord> holds = [];
         for (var guest = 0; guest < 2500; guest++)
         {
-            var added = PackageExceptions.Add(holds, Hold(guest, [.. versions.Keys]) with { Versions = versions }, Some.Noon);
+            var added = HoldRules.Add(holds, Hold(guest, [.. versions.Keys]) with { Versions = versions }, Some.Noon);
             Assert.Null(added.Refusal);
             holds = added.Value!;
         }
 
         Assert.All(holds, hold => Assert.Equal(25, hold.PackageNames.Count));
-        Assert.Null(PackageExceptions.Add(holds, Hold(5000, ["postgresql-*"]), Some.Noon).Refusal);
+        Assert.Null(HoldRules.Add(holds, Hold(5000, ["postgresql-*"]), Some.Noon).Refusal);
     }
 
     private static ExceptionRecord Hold(int number, string[] packages) => new()

@@ -135,7 +135,7 @@ public sealed class ReleaseEndTests
     {
         var upgrade = Upgraded(Report(PatchMode.Apply) with { Evidence = new() { Failed = [new("unit dovecot.service", "failed")] } });
         var after = UpdateLedger.Take(UpToDate, upgrade).Patches!;
-        Assert.Equal((true, null), (after.Watch!.IsWorse, after.UnfinishedRelease));
+        Assert.Equal((true, null), (after.Watch!.IsUnhealthy, after.UnfinishedRelease));
         Assert.Equal(after.Source, FailedTask.Of(upgrade, Some.Noon)!.Source);
     }
 

@@ -180,7 +180,7 @@ public sealed class ReleaseRulesTests
     [Fact]
     public void Holds_of_packages_reach_an_upgrade_and_its_own_hold_reaches_nothing_else()
     {
-        PackageExceptionApplied hold = new("1", ["php*", "compose:shop/web", "release:debian"], null);
+        AppliedHold hold = new("1", ["php*", "compose:shop/web", "release:debian"], null);
         Assert.Equal(["php*", "release:debian"], PatchEntries.Merge(Entry(PatchMode.Apply), [], hold).Value!.Operation.Exclusions);
         Assert.Equal(["php*"], PatchEntries.Merge(Some.Entry(1, PatchMode.Apply), [], hold).Value!.Operation.Exclusions);
     }

@@ -69,7 +69,7 @@ public sealed class CoverageTests
         var book = new ScheduleBook { Schedules = [reboots] };
         if (answer is { } isYes)
         {
-            book = book.WithAnswer([OldCodeRestarts.ServerOption], isYes);
+            book = book.WithAnswer([OldCodeReboots.ServerOption], isYes);
         }
 
         var coverage = new Coverage([server, Member(Container(105, "web"))], null, book, target => target.Id == server.Target.Id);

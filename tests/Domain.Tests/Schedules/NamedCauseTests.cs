@@ -118,13 +118,13 @@ public sealed class NamedCauseTests
     [Fact]
     public void A_run_is_shown_without_the_machines_and_reasons_of_other_clusters()
     {
-        var sight = new Sight(new HashSet<ClusterId> { Some.Cluster });
+        var sight = new ClusterScope(new HashSet<ClusterId> { Some.Cluster });
         var ring = new Refusal(Ring.Stopped, "In the test schedule secret, 7 failed.");
 
-        var seen = ScheduleSight.Of(Scheduled.Run(Web.Skip(ring), Db.Skip(ring)) with { Reason = ring }, sight)!;
+        var seen = ScopedSchedules.Of(Scheduled.Run(Web.Skip(ring), Db.Skip(ring)) with { Reason = ring }, sight)!;
 
         Assert.DoesNotMatch("secret|7", $"{seen.Reason} {Assert.Single(seen.Targets).Reason}");
-        Assert.Null(ScheduleSight.Of(Scheduled.Run(Db), sight));
+        Assert.Null(ScopedSchedules.Of(Scheduled.Run(Db), sight));
     }
 
     [Theory]

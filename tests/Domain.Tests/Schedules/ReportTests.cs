@@ -37,7 +37,7 @@ public sealed class ReportTests
             [
                 done with { Id = "node", Name = "pve1", WasRebooted = true },
                 done with { Id = "db", Name = "db", Status = TargetStatus.Failed, Repair = "It runs normally again." },
-                done with { Outcome = UpdateOutcome.Worse },
+                done with { Outcome = UpdateOutcome.Unhealthy },
             ],
         };
 

@@ -22,14 +22,14 @@ public sealed class SavingTests
     public void A_filter_is_shown_without_what_names_no_machine_in_sight(string filter, string shown)
     {
         AgentRow[] seen = [Rows.Host, Rows.Guest];
-        var group = GroupSight.Of(new("g") { Filter = filter, Tags = ["secret"], Pools = ["secret"] }, seen);
+        var group = ScopedGroups.Of(new("g") { Filter = filter, Tags = ["secret"], Pools = ["secret"] }, seen);
         Assert.Equal(shown, group.Members);
         Assert.All(seen, row => Assert.Equal(row.Matches(filter), row.Matches(group.Members)));
     }
 
     [Fact]
     public void A_group_without_anything_in_sight_selects_nothing() =>
-        Assert.Equal("id==null", GroupSight.Of(new("g") { Tags = ["secret"] }, [Rows.Guest]).Members);
+        Assert.Equal("id==null", ScopedGroups.Of(new("g") { Tags = ["secret"] }, [Rows.Guest]).Members);
 
     [Fact]
     public void A_hold_says_which_names_change_nothing()

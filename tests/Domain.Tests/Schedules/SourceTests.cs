@@ -82,7 +82,7 @@ public sealed class SourceTests
         Assert.Equal(held, SourcePatterns.Read(typed));
         foreach (var source in new[] { SourceName.Packages, ComposeImages.Name, PodmanImages.Name, CommandApplications.Name })
         {
-            var job = (PatchJob)PatchEntries.Merge(Entry(source), [], new PackageExceptionApplied("group:a", [held], null)).Value!.Job;
+            var job = (PatchJob)PatchEntries.Merge(Entry(source), [], new AppliedHold("group:a", [held], null)).Value!.Job;
             Assert.Equal(reached.Contains(source) ? [held] : [], job.Exclusions);
         }
     }

@@ -54,7 +54,7 @@ public sealed class OpenFailureTests
     public void A_service_that_does_not_start_after_a_protected_update_has_only_the_alert_of_its_worse_machine()
     {
         var broken = Take(Broken() with { Failure = new(JobCode.ServiceFailed, "shop does not start.") });
-        Assert.True(ledger.Watch?.IsWorse);
+        Assert.True(ledger.Watch?.IsUnhealthy);
         Assert.Null(Domain.Alerts.FailedTask.Of(broken, Noon));
         Assert.NotNull(Domain.Alerts.FailedTask.Of(broken with { Evidence = null }, Noon));
     }
@@ -195,7 +195,7 @@ public sealed class OpenFailureTests
         var earlier = Take(Install("mc=2") with { Kind = kind, Mode = mode, Evidence = watched });
         var breaking = Take(Broken() with { Evidence = new() { Before = wasWell ? Well : Dead, Failed = Dead } });
         Assert.Equal(isEarlier ? earlier.Id : breaking.Id, UpdateLedger.LastGoodBefore(ledger));
-        Assert.Equal(UpdateOutcome.Worse, UpdateLedger.OutcomeOf(breaking, ledger));
+        Assert.Equal(UpdateOutcome.Unhealthy, UpdateLedger.OutcomeOf(breaking, ledger));
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class OpenFailureTests
         var guest = Container() with { Snapshots = [PointOf(breaking), PointOf(harmless)] };
         var options = RollbackOption.Marked(RollbackOption.All(guest, [harmless, breaking], []), ledger, breaking);
 
-        var marks = options.Select(option => (option.IsDefault, option.IsLastGood, option.IsOfWorseGuest));
+        var marks = options.Select(option => (option.IsDefault, option.IsLastGood, option.IsOfUnhealthyGuest));
         Assert.Equal([(false, false, true), (true, true, false)], marks);
         Assert.Equal(Well, options[0].MustPass);
 
@@ -247,7 +247,7 @@ public sealed class OpenFailureTests
         Assert.Null(ledger.Of(ComposeImages.Name)!.ListedAt);
     }
 
-    private static PackageExceptionApplied HoldOf(OperationRecord undone) => new(undone.Id.Value, ["shop"], null)
+    private static AppliedHold HoldOf(OperationRecord undone) => new(undone.Id.Value, ["shop"], null)
     {
         Versions = new Dictionary<string, string> { ["shop"] = "2" },
         IsOfRollback = true,

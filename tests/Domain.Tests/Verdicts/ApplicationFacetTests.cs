@@ -291,7 +291,7 @@ public sealed class ApplicationFacetTests
         var failedAt = Noon.AddMinutes(minutes);
 
         Take(Check(Web with { State = ApplicationState.Current }) with { Origin = OperationOrigin.Automatic });
-        Assert.Equal((FacetCode.Worse, "web is unhealthy"), (Judged().Code, Judged().Reason));
+        Assert.Equal((FacetCode.Unhealthy, "web is unhealthy"), (Judged().Code, Judged().Reason));
         Assert.False(UpdateLedger.HasEnded(known.Of("compose"), "unhealthy", failedAt));
 
         Take(Check(Web with { State = ApplicationState.Current }) with { Origin = OperationOrigin.Person });

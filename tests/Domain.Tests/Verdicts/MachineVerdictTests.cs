@@ -45,7 +45,7 @@ public sealed class MachineVerdictTests
         PackageFacts[] badPackages =
         [
             new(null, "it was never checked"), new(1), new(0) { Gaps = [new("no-security-archive", "Add it.")] },
-            new(0) { Worse = "unit web: failed" },
+            new(0) { Unhealthy = "unit web: failed" },
         ];
         RestartFacts[] badRestarts =
         [

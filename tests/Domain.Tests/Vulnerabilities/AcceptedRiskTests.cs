@@ -37,7 +37,7 @@ public sealed class AcceptedRiskTests
     [Fact]
     public void Those_of_other_clusters_are_not_shown() => Assert.Equal(
         [Risk(1), Risk(2, Old)],
-        AcceptedRisks.Shown([Risk(1), Risk(2, Old), Risk(3, New)], new Sight(new HashSet<ClusterId> { Cluster }), Noon));
+        AcceptedRisks.Shown([Risk(1), Risk(2, Old), Risk(3, New)], new ClusterScope(new HashSet<ClusterId> { Cluster }), Noon));
 
     [Fact]
     public void They_move_and_go_with_their_machine()

@@ -64,7 +64,7 @@ public sealed class MergingTests
     [InlineData(4, "", 0)]
     public void Every_page_has_the_totals_and_unknown_machines_of_the_whole_list(int skip, string sources, int more)
     {
-        var (page, total) = GetPage(new(skip, Take: 2, MaxMachines: 1), Sight.All);
+        var (page, total) = GetPage(new(skip, Take: 2, MaxMachines: 1), ClusterScope.All);
 
         Assert.Equal((sources, more, 4), (string.Join(' ', page.Fixes.Select(fix => fix.Source)), page.MoreFixes, total));
         Assert.Equal(new FindingTotals(1, 2, 1, 0, 0, 5, 0), page.Totals);
@@ -85,7 +85,7 @@ public sealed class MergingTests
         Assert.Equal("vim", Assert.Single(Find(first with { Package = "vim" })).Source);
         Assert.Empty(Find(first with { Package = "vi" }));
 
-        static IReadOnlyList<FixView> Find(FixQuery query) => GetPage(query, Sight.All).Page.Fixes;
+        static IReadOnlyList<FixView> Find(FixQuery query) => GetPage(query, ClusterScope.All).Page.Fixes;
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class MergingTests
     {
         var first = new FixQuery(Skip: 0, Take: 1, MaxMachines: 1);
 
-        Assert.Equal([new MachineFixes(Guest(101), 3, InKernel: false)], GetPage(first, Sight.All).Page.GuestsWithMostFixes);
+        Assert.Equal([new MachineFixes(Guest(101), 3, InKernel: false)], GetPage(first, ClusterScope.All).Page.GuestsWithMostFixes);
         Assert.Empty(GetPage(first, new(new HashSet<ClusterId>())).Page.GuestsWithMostFixes!);
     }
 
@@ -232,7 +232,7 @@ public sealed class MergingTests
             new(Guest(vmid).AgentId, "ct", Cluster, "libssl3", installed, available, true, null, null, Noon, Noon);
     }
 
-    private static (FleetFindings Page, int Total) GetPage(FixQuery query, Sight updatable)
+    private static (FleetFindings Page, int Total) GetPage(FixQuery query, ClusterScope updatable)
     {
         FindingGroup[] groups =
         [

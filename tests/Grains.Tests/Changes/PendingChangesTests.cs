@@ -77,7 +77,7 @@ public sealed class PendingChangesTests
         { new(ChangeKind.Operation, One, "1"), new(ChangeKind.Operation, Id: "1"), true },
         { new(ChangeKind.Operation), new(ChangeKind.Operation, One, "1"), true },
         { Change.Anything, new(ChangeKind.Operation, One, "1"), true },
-        { new(ChangeKind.Exceptions), new(ChangeKind.Anything, One), true }, // of no cluster, or of any
+        { new(ChangeKind.Holds), new(ChangeKind.Anything, One), true }, // of no cluster, or of any
         { new(ChangeKind.Cluster, One, "pve1"), new(ChangeKind.Cluster, One, "pve2"), false },
         { new(ChangeKind.Cluster, One, "pve1"), new(ChangeKind.Cluster, Other, "pve1"), false },
         { new(ChangeKind.Cluster, One, "pve1"), new(ChangeKind.Cluster, Other), false },

@@ -85,7 +85,7 @@ public sealed class ClusterGrainTests(SiloCluster silo)
         await silo.ForgetActivations();
         Assert.True(await Cluster.HasUnreadNode());
         await silo.Grains.GetGrain<IFleetGrain>(0).Add(id);
-        Assert.True(await silo.Grains.HasUnreadNode(Sight.All));
+        Assert.True(await silo.Grains.HasUnreadNode(ClusterScope.All));
         Assert.Equal("node-unread", (await Cluster.AnnotateGuest(Db, Notes("mine")))?.Code);
         Assert.Null(await Cluster.AnnotateGuest(Web, Notes("mine")));
 

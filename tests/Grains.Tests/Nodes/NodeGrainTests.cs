@@ -556,7 +556,7 @@ public sealed class NodeGrainTests(SiloCluster silo)
         await Node.DecideRestart(Id(1), null);
         await Node.EndOverdue();
         Assert.Equal(OperationStatus.Pending, (await Operation(Id(1)))!.Status);
-        silo.Clock.Shift += RestartGates.Life + TimeSpan.FromSeconds(1);
+        silo.Clock.Shift += RebootGates.Life + TimeSpan.FromSeconds(1);
         await Node.EndOverdue();
         Assert.Equal("too-late", (await Operation(Id(1)))!.Failure?.Code);
     }

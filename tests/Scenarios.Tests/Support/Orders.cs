@@ -11,10 +11,10 @@ using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Dependencies;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
@@ -73,7 +73,7 @@ internal static class Orders
         this InProcessFleet fleet, PatchMode mode, Func<GuestView, bool>? isChosen = null, DateTimeOffset? startAt = null)
     {
         var targets =
-            from cluster in (await fleet.Grains.ReadTopology(Sight.All)).Clusters
+            from cluster in (await fleet.Grains.ReadTopology(ClusterScope.All)).Clusters
             from node in cluster.Nodes
             from guest in node.Guests!
             where isChosen is null || isChosen(guest)
@@ -95,7 +95,7 @@ internal static class Orders
 
     /// <summary>Finds the one machine that a name or id means.</summary>
     public static async Task<Target> Machine(this InProcessFleet fleet, string name) =>
-        Assert.Single(await fleet.Grains.Find(name, Sight.All));
+        Assert.Single(await fleet.Grains.Find(name, ClusterScope.All));
 
     /// <summary>Asks for the update of one machine.</summary>
     public static async Task<JobId> Install(this InProcessFleet fleet, string name)
@@ -116,7 +116,7 @@ internal static class Orders
     public static async Task Hold(this InProcessFleet fleet, string name, string package)
     {
         var machine = await fleet.Machine(name);
-        var added = await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).Add(new()
+        var added = await fleet.Grains.GetGrain<IHoldsGrain>(0).Add(new()
         {
             Id = ExceptionId.Parse(fleet.NewId().Value),
             Target = ExceptionTarget.Of(machine.Cluster, machine.Guest?.Vmid, machine.Node.Name),

@@ -61,7 +61,7 @@ public sealed partial class FleetShapeTests : IDisposable
             Assert.Equal(expected, actual);
         }
 
-        var rows = (await grains.List(new(null, "proxmox_role,id", null, Deleted: false), Sight.All)).Rows;
+        var rows = (await grains.List(new(null, "proxmox_role,id", null, Deleted: false), ClusterScope.All)).Rows;
         var host = Assert.IsType<HostRow>(rows[2]);
         Assert.Equal(("pve1.lan", 2, 12.5), (host.Hostname, host.GuestCount, host.CpuPercent));
         Assert.Null(host.Load1);
@@ -82,7 +82,7 @@ public sealed partial class FleetShapeTests : IDisposable
         Assert.NotNull(inventory.Report);
         Assert.Same(inventory, await node.Inventory());
         var copier = silo.Services.GetRequiredService<Orleans.Serialization.DeepCopier>();
-        AgentRow row = (await silo.Grains.List(new(null, null, 1, Deleted: false), Sight.All)).Rows[0];
+        AgentRow row = (await silo.Grains.List(new(null, null, 1, Deleted: false), ClusterScope.All)).Rows[0];
         Assert.Same(row, copier.Copy(row));
     }
 
@@ -144,7 +144,7 @@ public sealed partial class FleetShapeTests : IDisposable
             Guests = [new(new(100), GuestType.Lxc, GuestStatus.Running) { Memory = new(3, 4) }],
         }));
         // A cluster hears of samples one way: nobody waits for it.
-        await Waiting.Until(() => grains.List(new("cpu_percent == 12.5", null, null, Deleted: false), Sight.All), page => page.Total is 1, "the sample to be in the cluster");
+        await Waiting.Until(() => grains.List(new("cpu_percent == 12.5", null, null, Deleted: false), ClusterScope.All), page => page.Total is 1, "the sample to be in the cluster");
     }
 
     private static async Task Report(IGrainFactory grains, ClusterId cluster, NodeName node, AgentId agent, Inventory inventory)
@@ -156,16 +156,16 @@ public sealed partial class FleetShapeTests : IDisposable
 
     private static async Task<string[]> ReadAll(IGrainFactory grains) =>
     [
-        Plain(await grains.ReadTopology(Sight.All)),
-        Plain(await grains.ReadClusters(Sight.All)),
-        Plain(await grains.ReadOverviews(await grains.SeenClusters(Sight.All))),
-        Plain(await grains.List(new(null, null, null, Deleted: true), Sight.All)),
-        Plain(await grains.List(new("proxmox_role=='guest' && tags=='prod'", "-name", 5, Deleted: false), Sight.All)),
-        Plain(await grains.Find("web-01", Sight.All)),
-        Plain(await grains.Find("200", Sight.All)),
-        Plain(await grains.Find("db1", Sight.All)),
-        Plain(await grains.Find($"{Lab}-lxc-100", Sight.All)),
-        Plain(await grains.Find("nothing", Sight.All)),
+        Plain(await grains.ReadTopology(ClusterScope.All)),
+        Plain(await grains.ReadClusters(ClusterScope.All)),
+        Plain(await grains.ReadOverviews(await grains.SeenClusters(ClusterScope.All))),
+        Plain(await grains.List(new(null, null, null, Deleted: true), ClusterScope.All)),
+        Plain(await grains.List(new("proxmox_role=='guest' && tags=='prod'", "-name", 5, Deleted: false), ClusterScope.All)),
+        Plain(await grains.Find("web-01", ClusterScope.All)),
+        Plain(await grains.Find("200", ClusterScope.All)),
+        Plain(await grains.Find("db1", ClusterScope.All)),
+        Plain(await grains.Find($"{Lab}-lxc-100", ClusterScope.All)),
+        Plain(await grains.Find("nothing", ClusterScope.All)),
     ];
 
     // When a report came is another moment in each run.

@@ -1,11 +1,14 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.DependencyInjection;
+using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Verdicts;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Nodes;
+using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Silo.Tests.Storage;
 using Orleans.Serialization;
 
@@ -29,6 +32,12 @@ public sealed class MixedReleasesTests(SharedSilo shared)
         [typeof(FindingCounts)] = "Domain.Vulnerabilities.HoleCounts",
         [typeof(FindingGroup)] = "Domain.Vulnerabilities.HoleGroup",
         [typeof(FindingState)] = "Domain.Vulnerabilities.HoleState",
+        [typeof(AppliedHold)] = "Domain.Operations.PackageExceptionApplied",
+        [typeof(ClusterScope)] = "Domain.Access.Sight",
+        [typeof(HoldsState)] = "Grains.Exceptions.PackageExceptionsState",
+        [typeof(Permissions)] = "Domain.Access.Powers",
+        [typeof(RebootForecast)] = "Domain.Campaigns.RestartForecast",
+        [typeof(RebootOutlook)] = "Domain.Campaigns.RestartOutlook",
         [typeof(MachineStatus)] = "Domain.Verdicts.Standing",
         [typeof(UpdateWatch)] = "Domain.Guests.Aftercare",
     };

@@ -7,8 +7,8 @@ using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Batches;
-using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Protocol.Applications;
@@ -160,7 +160,7 @@ internal static partial class Stored
                         Vmid = new(100), Around = Cluster, System = "debian 13", CanPin = true, Groups = ["db"], Takes = new(60, 90),
                         IsFirst = true, Status = TargetStatus.Skipped, Reason = new("frozen", "Frozen."), Work = Running.Id,
                         StartBy = Noon, Plan = Running.Id, Packages = 2, Pins = new(["mc=1"], ["nginx"]), Source = "compose",
-                        Held = 1, Outcome = Domain.Guests.UpdateOutcome.Worse,
+                        Held = 1, Outcome = Domain.Guests.UpdateOutcome.Unhealthy,
                         Fixes = [Fix], SecondTryOf = ["libtls"],
                     },
                 ],
@@ -179,7 +179,7 @@ internal static partial class Stored
                 PlatformFamily.Debian, "12", 90, "admin", Noon)],
         },
         ["script-content-state"] = new ScriptContentState { Content = "printf 'nanny-patch: started\\n' >&2\n" },
-        ["package-exceptions-state"] = new PackageExceptionsState
+        ["package-exceptions-state"] = new HoldsState
         {
             Exceptions =
             [

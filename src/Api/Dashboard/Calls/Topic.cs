@@ -23,8 +23,8 @@ public readonly record struct Topic(ChangeKind Kind, string? About = null)
     /// <summary>Campaigns. About: a cluster's id.</summary>
     public const ChangeKind Campaign = ChangeKind.Campaign;
 
-    /// <summary>Exceptions to patching.</summary>
-    public const ChangeKind Exceptions = ChangeKind.Exceptions;
+    /// <summary>Holds of packages.</summary>
+    public const ChangeKind Holds = ChangeKind.Holds;
 
     /// <summary>People's own scripts.</summary>
     public const ChangeKind Scripts = ChangeKind.Scripts;

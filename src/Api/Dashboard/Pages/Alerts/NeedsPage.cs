@@ -34,7 +34,7 @@ public abstract class NeedsPage : LivePage
 
     /// <inheritdoc/>
     protected override IEnumerable<Topic> Topics =>
-        [.. SettingTopics, new(Topic.Cluster), new(Topic.Metrics), new(Topic.Campaign), new(Topic.Exceptions)];
+        [.. SettingTopics, new(Topic.Cluster), new(Topic.Metrics), new(Topic.Campaign), new(Topic.Holds)];
 
     /// <summary>Makes the call of a row's button.</summary>
     protected Task Call(NeedCall call) => Do(HttpMethod.Post, call.Path, call.Body, call.Done);

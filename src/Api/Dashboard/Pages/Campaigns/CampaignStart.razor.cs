@@ -95,7 +95,7 @@ public partial class CampaignStart
     private IReadOnlyList<ClusterOverview> Targets =>
         Cluster is { } one ? [one] : [.. (clusters.Value ?? []).Where(cluster => picked.Contains(cluster.Id.Value))];
 
-    private bool MayStart => (Cluster is { } one ? Rights.On(one.Id) : Rights.Anywhere).HasFlag(Powers.Operate);
+    private bool MayStart => (Cluster is { } one ? Rights.On(one.Id) : Rights.Anywhere).HasFlag(Permissions.Operate);
 
     private bool CanStart => Targets.Count > 0 && (plan?.Refusal is null || Chosen is Preset.Containers);
 
@@ -206,7 +206,7 @@ public partial class CampaignStart
             return $"{Show.Count(shown.Nodes.Count, "node")}, no time limit";
         }
 
-        var restarts = shown.Nodes.Count(node => node.Forecast?.Restart.Outlook is RestartOutlook.Expected);
+        var restarts = shown.Nodes.Count(node => node.Forecast?.Restart.Outlook is RebootOutlook.Expected);
         var expected = restarts is 0 ? string.Empty : $", {Show.Count(restarts, "reboot")} expected";
         return $"{Show.Count(shown.Nodes.Count, "node")}{expected}, about {CampaignWords.Time(TimeSpan.FromMinutes(minutes))}";
     }

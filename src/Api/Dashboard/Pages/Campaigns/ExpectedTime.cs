@@ -10,12 +10,12 @@ namespace NannyOrleans.Api.Dashboard.Pages.Campaigns;
 internal sealed record ExpectedTime(int Minutes, bool IsMeasured)
 {
     private const int Patch = 2;
-    private const int Restart = GuestDowntime.RestartMinutes;
+    private const int Restart = GuestDowntime.RebootMinutes;
 
     /// <summary>The time for one host.</summary>
     public static ExpectedTime Of(NodePlan node, CampaignOrder order, CampaignView? last)
     {
-        var restarts = node.Forecast?.Restart.Outlook is RestartOutlook.Expected;
+        var restarts = node.Forecast?.Restart.Outlook is RebootOutlook.Expected;
         if (last is not null && !last.Order.ByHand && (last.Order.Mode, last.Order.Guests) == (order.Mode, order.Guests)
             && last.Nodes.FirstOrDefault(one => one.Node == node.Node) is { Step: NodeStep.Done } done && done.Rebooted == restarts)
         {

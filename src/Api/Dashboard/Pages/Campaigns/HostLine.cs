@@ -293,7 +293,7 @@ public sealed record HostLine(
     {
         var forecast = Plan?.Forecast;
         var isDecided = PhaseOf(Host.Step) >= HostPhase.MoveGuests;
-        var outlook = isDecided ? RestartOutlook.Expected : forecast?.Restart.Outlook;
+        var outlook = isDecided ? RebootOutlook.Expected : forecast?.Restart.Outlook;
         var down = forecast?.Guests?.Count(guest => guest.Kind is not DowntimeKind.None);
         return (phase, outlook) switch
         {
@@ -302,14 +302,14 @@ public sealed record HostLine(
             (HostPhase.UpdateHost, _) when (forecast?.Packages?.Count ?? Plan?.PendingUpdates) is { } count => Show.Count(count, "update"),
             (HostPhase.Restart, _) when Campaign.Order.ByHand => "no time limit",
             (HostPhase.MoveBack, _) when Host.RestartedDaemons is not null => "not needed",
-            (HostPhase.Restart, RestartOutlook.Expected) when forecast?.Restart.Reasons is ["new kernel", ..] => "for a new kernel",
-            (HostPhase.Restart, RestartOutlook.Expected) => "expected",
-            (HostPhase.Restart, RestartOutlook.Possible) => "possible",
-            (HostPhase.Restart, RestartOutlook.NotExpected) => "not expected",
-            (HostPhase.Restart, RestartOutlook.None) => "no reboot",
+            (HostPhase.Restart, RebootOutlook.Expected) when forecast?.Restart.Reasons is ["new kernel", ..] => "for a new kernel",
+            (HostPhase.Restart, RebootOutlook.Expected) => "expected",
+            (HostPhase.Restart, RebootOutlook.Possible) => "possible",
+            (HostPhase.Restart, RebootOutlook.NotExpected) => "not expected",
+            (HostPhase.Restart, RebootOutlook.None) => "no reboot",
             (HostPhase.Restart, _) => "not known yet",
-            (HostPhase.MoveGuests, RestartOutlook.Expected) when down > 0 => down is 1 ? "1 goes down" : $"{down} go down",
-            (HostPhase.MoveGuests or HostPhase.MoveBack, not RestartOutlook.Expected) => "if it reboots",
+            (HostPhase.MoveGuests, RebootOutlook.Expected) when down > 0 => down is 1 ? "1 goes down" : $"{down} go down",
+            (HostPhase.MoveGuests or HostPhase.MoveBack, not RebootOutlook.Expected) => "if it reboots",
             (HostPhase.MoveBack, _) when (Host.Guests ?? Plan?.Guests) is { } moves => Show.Count(moves.Count, "guest"),
             (HostPhase.Verify, _) => CampaignWords.Time(
                 TimeSpan.FromSeconds(Campaign.Order.Canary == Host.Node

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Components;
 using MudBlazor;
 using NannyOrleans.Api.Dashboard.Calls;
-using NannyOrleans.Api.Dashboard.Pages.Exceptions;
+using NannyOrleans.Api.Dashboard.Pages.PackageHolds;
 using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Groups;
@@ -34,7 +34,7 @@ public partial class AgentDetails
     private readonly Reading<GroupView[]> groups = new();
     private readonly Reading<IReadOnlyList<PendingUpdate>> updates = new();
     private readonly Reading<IReadOnlyList<PatchView>> history = new();
-    private readonly Reading<IReadOnlyList<ExceptionView>> holds = new();
+    private readonly Reading<IReadOnlyList<HoldView>> holds = new();
     private readonly Reading<IReadOnlyList<ApplicationRow>> applications = new();
     private readonly Reading<ProtectionView> protection = new();
     private readonly UpdateSelection selection = new();
@@ -51,7 +51,7 @@ public partial class AgentDetails
     /// <inheritdoc/>
     protected override IEnumerable<Topic> Topics =>
     [
-        new(Topic.Cluster, Cluster?.Value), new(Topic.Metrics, Cluster?.Value), new(Topic.Operation, Cluster?.Value), new(Topic.Exceptions),
+        new(Topic.Cluster, Cluster?.Value), new(Topic.Metrics, Cluster?.Value), new(Topic.Operation, Cluster?.Value), new(Topic.Holds),
         new(ChangeKind.Schedules),
     ];
 
@@ -76,9 +76,9 @@ public partial class AgentDetails
     // A guest's id begins with its cluster's; a host's or machine's is its agent's, which does not.
     private ClusterId? Cluster => ClusterId.TryParse((row?.Id ?? Id).Split('-')[0], null, out var cluster) ? cluster : null;
 
-    private bool MayOperate => May(Powers.Operate);
+    private bool MayOperate => May(Permissions.Operate);
 
-    private bool MayChangeSettings => Rights.Everywhere.HasFlag(Powers.Administer);
+    private bool MayChangeSettings => Rights.Everywhere.HasFlag(Permissions.Administer);
 
     // Most machines have none, and their pages do not ask.
     private bool MayHaveApplications =>
@@ -107,7 +107,7 @@ public partial class AgentDetails
 
     private static string PageOfTask(JsonElement answer) => $"/operations/{answer.GetProperty("id").GetString()}";
 
-    private bool May(Powers powers) => (Cluster is { } cluster ? Rights.On(cluster) : Rights.Anywhere).HasFlag(powers);
+    private bool May(Permissions powers) => (Cluster is { } cluster ? Rights.On(cluster) : Rights.Anywhere).HasFlag(powers);
 
     private async Task ReadUpdates(string id)
     {
@@ -208,7 +208,7 @@ public partial class AgentDetails
         }
     }
 
-    private async Task ReleaseAll(IReadOnlyList<ExceptionView> released)
+    private async Task ReleaseAll(IReadOnlyList<HoldView> released)
     {
         if (await HoldRelease.Whole(Client, released) is { } answer)
         {
@@ -331,19 +331,19 @@ public partial class AgentDetails
             return;
         }
 
-        var answer = await SendRestart(force: false);
-        var gates = answer.Problem is { Code: RestartGates.NotReady } ? answer.Read<RefusedRestart>().Gates : null;
+        var answer = await SendReboot(force: false);
+        var gates = answer.Problem is { Code: RebootGates.NotReady } ? answer.Read<RefusedReboot>().Gates : null;
         if (gates is null)
         {
             await Follow(answer, PageOfTask);
         }
-        else if (await RestartDialog.Ask(Dialogs, name, gates, May(Powers.Force)))
+        else if (await RebootDialog.Ask(Dialogs, name, gates, May(Permissions.Force)))
         {
-            await Follow(await SendRestart(force: true), PageOfTask);
+            await Follow(await SendReboot(force: true), PageOfTask);
         }
     }
 
-    private Task<ApiAnswer> SendRestart(bool force) =>
+    private Task<ApiAnswer> SendReboot(bool force) =>
         Client.Send(HttpMethod.Post, "/api/reboots", new RebootRequest(row!.Id, "asked for on the dashboard") { Force = force });
 
     private async Task Diagnose() => await Follow(await Client.Send(HttpMethod.Post, $"{Api}/diagnose", new { }), PageOfTask);
@@ -353,11 +353,11 @@ public partial class AgentDetails
 
     private async Task Describe()
     {
-        if (await DescribeDialog.Ask(Dialogs, row!, May(Powers.Administer)) is { } said)
+        if (await DescribeDialog.Ask(Dialogs, row!, May(Permissions.Administer)) is { } said)
         {
             await Do(HttpMethod.Patch, Api, said, "Saved.");
         }
     }
 
-    private sealed record RefusedRestart(IReadOnlyList<GateResult> Gates);
+    private sealed record RefusedReboot(IReadOnlyList<GateResult> Gates);
 }

@@ -52,7 +52,7 @@ internal static class MachineWords
             FacetCode.OldCode when worst == facets.Vulnerabilities => "It stays vulnerable until its outdated libraries are replaced.",
             FacetCode.NotChecked when ReferenceEquals(worst, facets.Applications) => "Not all of its images and applications are checked.",
             FacetCode.Pending => DescribeUpdates(row, facets),
-            FacetCode.Worse => "It has been failing its health checks since an update.",
+            FacetCode.Unhealthy => "It has been failing its health checks since an update.",
             FacetCode.Unbootable => "It may not come back from its next reboot.",
             FacetCode.RestartNeeded or FacetCode.OldCode => DescribeRestart(worst),
             FacetCode.NoFixes => "Some security fixes can't reach it through its repositories.",

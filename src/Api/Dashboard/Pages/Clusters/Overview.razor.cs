@@ -94,9 +94,9 @@ public partial class Overview : IDisposable
 
     private int Page => Pager.Read(AskedPage);
 
-    private bool MayOperate => Rights.Anywhere.HasFlag(Powers.Operate);
+    private bool MayOperate => Rights.Anywhere.HasFlag(Permissions.Operate);
 
-    private bool MayStart => Rights.Everywhere.HasFlag(Powers.Administer);
+    private bool MayStart => Rights.Everywhere.HasFlag(Permissions.Administer);
 
     private bool IsSearching => Page > 1 || !string.IsNullOrWhiteSpace(AskedName);
 

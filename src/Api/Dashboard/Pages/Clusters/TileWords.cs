@@ -33,7 +33,7 @@ internal static class TileWords
         }
 
         var (name, worst) = facets.All.MaxBy(named => named.Facet.State);
-        if (worst.State is not FacetState.Urgent && worst.Code is not FacetCode.Worse && row.InstallFailure is { } failure)
+        if (worst.State is not FacetState.Urgent && worst.Code is not FacetCode.Unhealthy && row.InstallFailure is { } failure)
         {
             return failure.Code switch
             {

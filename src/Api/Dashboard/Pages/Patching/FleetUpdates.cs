@@ -1,7 +1,7 @@
 using System.Text.Json;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Pages.Clusters;
-using NannyOrleans.Api.Dashboard.Pages.Exceptions;
+using NannyOrleans.Api.Dashboard.Pages.PackageHolds;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Groups;
 using NannyOrleans.Contracts.PackageHolds;
@@ -71,7 +71,7 @@ public sealed class FleetUpdates
 
         var updates = (await fleet.ReadPages<PendingUpdate>(client, $"/api/updates?{query}")).ToLookup(update => update.AgentId);
         var items = (await fleet.ReadPages<ApplicationRow>(client, $"/api/applications?{query}")).ToLookup(item => item.AgentId);
-        var holds = fleet.ListIn<ExceptionView>(await client.Get(HoldRelease.Path)).ToLookup(hold => hold.AgentId);
+        var holds = fleet.ListIn<HoldView>(await client.Get(HoldRelease.Path)).ToLookup(hold => hold.AgentId);
         var groups = fleet.ListIn<GroupView>(await client.Get("/api/groups"));
         if (fleet.Problem is not null)
         {

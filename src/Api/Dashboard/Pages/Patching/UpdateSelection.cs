@@ -17,7 +17,7 @@ public sealed class UpdateSelection
 {
     private readonly Dictionary<string, bool> picked = new(StringComparer.Ordinal);
     private Dictionary<string, FreeUpdate> free = [];
-    private Dictionary<string, ExceptionView?> holdOf = [];
+    private Dictionary<string, HoldView?> holdOf = [];
     private Dictionary<string, string?> groupOf = [];
     private bool isSecurityOnly;
 
@@ -28,13 +28,13 @@ public sealed class UpdateSelection
     public IReadOnlyList<ApplicationRow> Applications { get; private set; } = [];
 
     /// <summary>The active holds.</summary>
-    public IReadOnlyList<ExceptionView> Holds { get; private set; } = [];
+    public IReadOnlyList<HoldView> Holds { get; private set; } = [];
 
     /// <summary>The updates that can be selected.</summary>
     public IReadOnlyList<FreeUpdate> Free { get; private set; } = [];
 
     /// <summary>The names and globs that are held and match no pending update and no listed image or application.</summary>
-    public IReadOnlyList<(string Name, ExceptionView Hold)> OtherHolds { get; private set; } = [];
+    public IReadOnlyList<(string Name, HoldView Hold)> OtherHolds { get; private set; } = [];
 
     /// <summary>The updates that would be installed.</summary>
     public IEnumerable<FreeUpdate> Selected => Free.Where(IsSelected);
@@ -75,7 +75,7 @@ public sealed class UpdateSelection
     /// <param name="applications">Its images and applications.</param>
     /// <param name="runsCommands">False when an update that needs commands would be refused.</param>
     public void Take(
-        IEnumerable<PendingUpdate>? updates, IEnumerable<ExceptionView>? holds, IReadOnlyList<GroupSpec>? groups = null,
+        IEnumerable<PendingUpdate>? updates, IEnumerable<HoldView>? holds, IReadOnlyList<GroupSpec>? groups = null,
         IEnumerable<ApplicationRow>? applications = null, bool runsCommands = true)
     {
         Applications = [.. applications ?? []];
@@ -101,7 +101,7 @@ public sealed class UpdateSelection
     }
 
     /// <summary>The hold that covers a listed name; null for none.</summary>
-    public ExceptionView? HoldOf(string name) => holdOf.GetValueOrDefault(name);
+    public HoldView? HoldOf(string name) => holdOf.GetValueOrDefault(name);
 
     /// <summary>The name of a group that holds a listed name; null for none.</summary>
     public string? GroupOf(string name) => groupOf.GetValueOrDefault(name);

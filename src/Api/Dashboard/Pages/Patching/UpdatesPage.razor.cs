@@ -66,7 +66,7 @@ public partial class UpdatesPage
 
     private bool IsByPackage => By is "package";
 
-    private bool MayOperate => Rights.Anywhere.HasFlag(Powers.Operate);
+    private bool MayOperate => Rights.Anywhere.HasFlag(Permissions.Operate);
 
     private bool IsOfPackage => !IsByPackage && !string.IsNullOrEmpty(Package);
 

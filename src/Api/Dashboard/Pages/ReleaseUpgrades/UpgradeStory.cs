@@ -102,7 +102,7 @@ public sealed record UpgradeStory(AgentRow Row)
         // Even an upgrade that has failed may have changed what is installed, so earlier plans are void.
         var plans = ended.TakeWhile(task => task.Mode is PatchMode.DryRun).Where(task => task.Release is not null && Fits(task)).ToArray();
         var sinceUpgraded = ended.TakeWhile(task => task is not { Mode: PatchMode.Apply, Status: OperationStatus.Succeeded });
-        var sinceUndone = ended.TakeWhile(task => !HasMadeItWorse(task)).ToHashSet();
+        var sinceUndone = ended.TakeWhile(task => !HasMadeItUnhealthy(task)).ToHashSet();
         var rehearsals = sinceUpgraded.Where(task => task.Work.IsRehearsal() && Fits(task))
             .Where(task => task.Status is not OperationStatus.Succeeded || sinceUndone.Contains(task)).ToArray();
         return new(row)
@@ -121,7 +121,7 @@ public sealed record UpgradeStory(AgentRow Row)
     }
 
     // The container itself has shown that what worked on a copy is not enough.
-    private static bool HasMadeItWorse(PatchView task) =>
+    private static bool HasMadeItUnhealthy(PatchView task) =>
         task is { Mode: PatchMode.Apply } and ({ Failure.Code: JobCode.RolledBack } or { Evidence.Failed: [_, ..] });
 
     private static bool IsBlocked(PatchView plan) => plan.Release!.Blockers() > 0;

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Components;
 using MudBlazor;
 using NannyOrleans.Api.Batches;
 using NannyOrleans.Api.Dashboard.Calls;
-using NannyOrleans.Api.Dashboard.Pages.Exceptions;
+using NannyOrleans.Api.Dashboard.Pages.PackageHolds;
 using NannyOrleans.Api.Dashboard.Pages.Patching;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Contracts.Batches;
@@ -49,7 +49,7 @@ public abstract class UpgradesPage : LivePage
     private IDialogService Dialogs { get; set; } = null!;
 
     /// <summary>Whether the person may have something done with a container.</summary>
-    protected bool MayOperate(AgentRow row) => Targets.ClusterOf(row.Id) is { } cluster && Rights.On(cluster).HasFlag(Powers.Operate);
+    protected bool MayOperate(AgentRow row) => Targets.ClusterOf(row.Id) is { } cluster && Rights.On(cluster).HasFlag(Permissions.Operate);
 
     /// <summary>Reads the tasks of containers, and the batches that have none yet.</summary>
     protected async Task<UpgradeStory[]> ReadStories(IEnumerable<AgentRow> rows)
@@ -140,7 +140,7 @@ public abstract class UpgradesPage : LivePage
             return;
         }
 
-        foreach (var hold in holds.Read<ExceptionView[]>().Where(hold => hold.OfRollback && hold.AgentId == story.Row.Id))
+        foreach (var hold in holds.Read<HoldView[]>().Where(hold => hold.OfRollback && hold.AgentId == story.Row.Id))
         {
             if (await HoldRelease.Name(Client, hold, ReleaseStep.Item) is { IsOk: false } refused)
             {

@@ -123,7 +123,7 @@ internal static class ScheduleWords
             yield return "restarts services";
         }
 
-        if (IsOn(OldCodeRestarts.Option))
+        if (IsOn(OldCodeReboots.Option))
         {
             yield return "also for outdated libraries, where all comes back";
         }
@@ -178,7 +178,7 @@ internal static class ScheduleWords
         RunStatus.Planning => ("checking for updates", Mood.Busy),
         RunStatus.Skipped when run.Reason?.Code is "frozen" => ("frozen", Mood.Neutral),
         RunStatus.Skipped => ("skipped", Mood.Warning),
-        RunStatus.Completed when run.Failed + run.Worse + run.RolledBack > 0 => ("with failures", Mood.Bad),
+        RunStatus.Completed when run.Failed + run.Unhealthy + run.RolledBack > 0 => ("with failures", Mood.Bad),
         RunStatus.Completed when run.Skipped > 0 => (run.Succeeded > 0 ? "partly done" : "skipped", Mood.Warning),
         RunStatus.Completed when run.OnlyHeld > 0 => ("updates held", Mood.Warning),
         RunStatus.Completed => ("done", Mood.Good),
@@ -187,7 +187,7 @@ internal static class ScheduleWords
 
     public static (string Word, Mood Mood) State(RunTargetView target, bool isComing) => (target.Status, target.Result) switch
     {
-        (_, TargetResult.Worse) => ("became unhealthy", Mood.Bad),
+        (_, TargetResult.Unhealthy) => ("became unhealthy", Mood.Bad),
         (_, TargetResult.RolledBack) => ("rolled back", Mood.Bad),
         (_, TargetResult.Held) => ("updates held", Mood.Warning),
         (_, TargetResult.NothingToInstall) => ("already up to date", Mood.Neutral),

@@ -16,7 +16,7 @@ internal static class GuestSettingsWords
     public static bool MayOperate(string scope, Rights rights)
     {
         var powers = Targets.ClusterOf(scope) is { } cluster ? rights.On(cluster) : rights.Everywhere;
-        return powers.HasFlag(Powers.Operate);
+        return powers.HasFlag(Permissions.Operate);
     }
 
     /// <summary>What a scope sets, without its commands.</summary>

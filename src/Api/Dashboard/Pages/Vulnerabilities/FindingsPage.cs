@@ -11,7 +11,7 @@ public abstract class FindingsPage : LivePage
 
     /// <inheritdoc/>
     protected override IEnumerable<Topic> Topics =>
-        [new(Topic.Cluster), new(Topic.Exceptions), new(ChangeKind.Fleet), new(ChangeKind.Advisories), new(ChangeKind.Schedules)];
+        [new(Topic.Cluster), new(Topic.Holds), new(ChangeKind.Fleet), new(ChangeKind.Advisories), new(ChangeKind.Schedules)];
 
     /// <inheritdoc/>
     protected override bool FollowsSlowly => true;

@@ -59,7 +59,7 @@ public sealed record FixLine(FixView Fix)
     /// <summary>The address of the rolling update of its hosts; null when the person may update none.</summary>
     public string? RollingUpdatePage(Rights rights)
     {
-        if (Fix.MoreHosts > 0 && rights.Anywhere.HasFlag(Powers.Operate))
+        if (Fix.MoreHosts > 0 && rights.Anywhere.HasFlag(Permissions.Operate))
         {
             return "/campaigns/new"; // The hosts that are left out may be in any cluster.
         }
@@ -115,5 +115,5 @@ public sealed record FixLine(FixView Fix)
     }
 
     private IEnumerable<MachineName> Operated(Rights rights) =>
-        Fix.Machines.Where(machine => rights.On(machine.Cluster).HasFlag(Powers.Operate));
+        Fix.Machines.Where(machine => rights.On(machine.Cluster).HasFlag(Permissions.Operate));
 }
