@@ -47,8 +47,6 @@ internal static class Comparison
             Figures.AtMost($"patch-{phase}-ours-over-other", Ratio(walls[0], walls[1]), "x", 1);
             Figures.Ceiling($"patch-{phase}-ours-over-bare", Ratio(walls[0], walls[2]), "x", 1.31);
         }
-
-        Figures.Print();
     }
 
     private static async Task<Ours> Connect(BenchServer server, LabHost host, string clone)

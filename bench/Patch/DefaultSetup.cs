@@ -6,11 +6,24 @@ namespace NannyOrleans.Bench.Patch;
 /// <summary>Updates guests with the schedules and the protection of the recommended setup.</summary>
 internal sealed class DefaultSetup(BenchServer server)
 {
+    private const string Recommended = "/api/presets/recommended";
+
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(20);
 
     public async Task Apply()
     {
-        await Post("/api/presets/recommended", new { time_zone = "UTC" });
+        var routes = (await server.Get("/openapi/v1.json")).GetProperty("paths");
+        if (routes.TryGetProperty(Recommended, out _))
+        {
+            await Post(Recommended, new { time_zone = "UTC" });
+        }
+        else
+        {
+            // The checklist of an older version that ours is compared with.
+            var preset = new { time_zone = "UTC", nightly_security = true, protect = true, remove_old_kernels = true };
+            await Post("/api/presets/homelab", preset);
+        }
+
         await Post("/api/coverage", new { update = true });
     }
 

@@ -6,9 +6,12 @@ using NannyOrleans.Bench.Patch;
 
 // Compares NannyOrleans (real server, native agent, lab) with loops over `pct exec` and with Ansible. Every Proxmox command costs one
 // second of CPU, whoever runs it. docs/development/testing.md describes the cases.
+var only = Environment.GetEnvironmentVariable("PATCH_CASE");
+var sunday = new SundayCase(Setting("PATCH_DOWNLOAD_CONTAINERS", 20), Setting("PATCH_DOWNLOAD_MB", 30));
 if (Environment.GetEnvironmentVariable("PATCH_AGAINST") is { } other)
 {
-    await Comparison.Run(other);
+    await (only is "sunday" ? sunday.CompareWith(other) : Comparison.Run(other));
+    Figures.Print();
     return;
 }
 
@@ -16,12 +19,11 @@ const int AtOnce = 10;
 int[] sizes = [.. (Environment.GetEnvironmentVariable("PATCH_CONTAINERS") ?? "10").Split(',').Select(size => int.Parse(size, CultureInfo.InvariantCulture))];
 var rounds = int.Parse(Environment.GetEnvironmentVariable("PATCH_ROUNDS") ?? "3", CultureInfo.InvariantCulture);
 
-var only = Environment.GetEnvironmentVariable("PATCH_CASE");
 (string Name, Func<Task> Run)[] cases =
 [
     ("small", SmallPackages),
     ("downloads", () => DownloadCase.Run(Setting("PATCH_DOWNLOAD_CONTAINERS", 20), Setting("PATCH_DOWNLOAD_MB", 30), AtOnce)),
-    ("sunday", new SundayCase(Setting("PATCH_DOWNLOAD_CONTAINERS", 20), Setting("PATCH_DOWNLOAD_MB", 30)).Run),
+    ("sunday", sunday.Run),
     ("check", CheckCase.Run),
 ];
 if (only is not null && cases.All(one => one.Name != only))

@@ -13,6 +13,9 @@ internal sealed class ProgramCosts
     private readonly Dictionary<string, int> samples = [];
     private int guests;
 
+    /// <summary>The milliseconds of all programs for each guest.</summary>
+    public double Total => samples.Keys.Sum(Of);
+
     /// <summary>Runs our way and the bare one on some guests, and prints their costs side by side.</summary>
     public static async Task Compare(BenchServer server, LabHost host, int guests, Func<Task> prepare, Func<Task> ours, Func<Task> bare)
     {
@@ -64,12 +67,12 @@ internal sealed class ProgramCosts
     }
 
     /// <summary>Prints two ways side by side.</summary>
-    public static void Say(ProgramCosts ours, ProgramCosts bare)
+    public static void Say(ProgramCosts ours, ProgramCosts bare, string otherName = "bare")
     {
         var programs = ours.samples.Keys.Union(bare.samples.Keys).OrderByDescending(name => ours.Of(name) - bare.Of(name)).ToArray();
         var least = LeastShareShown * programs.Sum(ours.Of);
         var small = programs.Where(name => Math.Max(ours.Of(name), bare.Of(name)) < least).ToArray();
-        Figures.Say($"{"ms of CPU for each guest",-26}{"ours",6}{"bare",6}");
+        Figures.Say($"{"ms of CPU for each guest",-26}{"ours",6}{otherName,6}");
         foreach (var name in programs.Except(small))
         {
             Row(name, [name]);

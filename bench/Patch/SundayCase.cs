@@ -29,15 +29,31 @@ internal sealed class SundayCase(int containers, int megabytes)
     {
         Figures.Say($"{containers} containers with systemd and {megabytes} MB each, over {DownloadCase.BitsPerSecond / 1e6} Mbit/s.");
         ProgramCosts own = new(), other = new();
-        var bare = await Window(isOurs: false, other);
-        var ours = await Window(isOurs: true, own);
+        var bare = await Window(clone: null, other);
+        var ours = await Window(BenchServer.Repository, own, countsCommands: true);
         ProgramCosts.Say(own, other);
         Figures.AtMost("patch-sunday-by-default-over-bare", ours / bare, "x", 0.5);
     }
 
-    private async Task<double> Window(bool isOurs, ProgramCosts costs)
+    /// <summary>Compares the CPU time with that of another version, in an order that cancels a drift in the machine's speed.</summary>
+    /// <param name="clone">A clone of the other version, with its server and agent in <c>artifacts</c>.</param>
+    public async Task CompareWith(string clone)
     {
-        using var server = await BenchServer.Start();
+        Figures.Say($"{containers} containers with systemd and {megabytes} MB each: the other version, ours twice, and the other again.");
+        ProgramCosts own = new(), other = new();
+        await Window(clone, other);
+        await Window(BenchServer.Repository, own);
+        await Window(BenchServer.Repository, own);
+        await Window(clone, other);
+        ProgramCosts.Say(own, other, "other");
+        Figures.AtMost("patch-sunday-cpu-ours-over-other", own.Total / other.Total, "x", 0.8);
+    }
+
+    // Without a clone, the bare loop does the updates.
+    private async Task<double> Window(string? clone, ProgramCosts costs, bool countsCommands = false)
+    {
+        var isOurs = clone is not null;
+        using var server = await BenchServer.Start([$"{clone ?? BenchServer.Repository}/artifacts/api/nanny-api"]);
         await using var host = await LabHost.UpWithSystemd(ids);
         using var guests = new Guests(host, containers);
         var others = new Contenders(host, guests.Directory, LoopAtOnce);
@@ -56,14 +72,13 @@ internal sealed class SundayCase(int containers, int megabytes)
         var ours = new Ours(server, host);
         var setup = new DefaultSetup(server);
         await host.AddBackupJob();
-        await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30);
+        await host.StartAgent(server, discoverySeconds: 300, metricsSeconds: 30, clone);
         await ours.Ready(containers);
         await setup.Apply();
         await ours.Download(ids);
         var downloadedAhead = mirror.PackageBytes;
         var window = 0.0;
         var commands = await ours.CountCalls(RunSunday, containers);
-        Figures.AtMost("patch-protected-pve-commands", commands, "per-update", 3);
         var snapshots = host.CallsSoFar().Count(call => call.StartsWith("pct snapshot", StringComparison.Ordinal));
         var downloaded = mirror.PackageBytes - downloadedAhead;
         if (snapshots != containers || downloaded > 0)
@@ -71,16 +86,22 @@ internal sealed class SundayCase(int containers, int megabytes)
             throw new InvalidOperationException($"The window had {snapshots} snapshots, and downloaded {downloaded} bytes.");
         }
 
-        await updates.MakeBad();
-        await CountBadUpdate(ours, setup, ids[0], JobCode.Reverted);
-        await CountBadUpdate(ours, setup, ids[1], JobCode.RolledBack);
+        if (countsCommands)
+        {
+            Figures.AtMost("patch-protected-pve-commands", commands, "per-update", 3);
+            await updates.MakeBad();
+            await CountBadUpdate(ours, setup, ids[0], JobCode.Reverted);
+            await CountBadUpdate(ours, setup, ids[1], JobCode.RolledBack);
+        }
+
         await others.InEach(ids, RunsNewCode);
         return window;
 
         async Task RunSunday()
         {
-            window = await Measure("ours, with default settings", () => setup.RunSchedule(containers));
-            await setup.WaitForSecondHealthChecks(ids);
+            var version = clone == BenchServer.Repository ? "ours" : "other";
+            window = await Measure($"{version}, with default settings", () => setup.RunSchedule(containers));
+            await setup.WaitForSecondHealthChecks(countsCommands ? ids : []);
         }
 
         async Task<double> Measure(string name, Func<Task> work)
