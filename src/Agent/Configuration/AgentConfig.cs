@@ -21,7 +21,7 @@ namespace NannyOrleans.Agent.Configuration;
 internal sealed record AgentConfig(IReadOnlyList<Uri> ApiUrls, bool? ProxmoxMode, TimeSpan GuestDiscoveryInterval, TimeSpan MetricsInterval)
 {
     /// <setting name="container_probe" default="`lxc-attach`">
-    /// How the agent enters a container for discovery, health checks and the download before a snapshot. <c>pct</c> uses <c>pct exec</c>,
+    /// How the agent enters a container for discovery, health checks, update checks and downloads. <c>pct</c> uses <c>pct exec</c>,
     /// which takes a second or two each time. Installations always use <c>pct exec</c>.
     /// </setting>
     public ContainerProbe ContainerProbe { get; init; }

@@ -27,7 +27,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
     private readonly OldCodeSearch oldCode = new(host, config.GuestDiscoveryInterval, clock);
     private readonly BackupJobs backupJobs = new(host, node, reads, clock);
     private readonly OwnGuests own = new(host, node);
-    private readonly PeerDiscovery peers = new(host, config.ContainerProbe, clock);
+    private readonly PeerDiscovery peers = new(host, config.ContainerProbe, config.GuestDiscoveryInterval, clock);
     private ContainerProbes? containers;
     private VmAddresses? vms;
     private VmSystems? systems;
@@ -109,6 +109,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
         Vms.Forget(vmid);
         Systems.Forget(vmid);
         oldCode.Forget(vmid);
+        peers.Forget(vmid);
     }
 
     /// <inheritdoc/>

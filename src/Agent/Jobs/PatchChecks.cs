@@ -157,12 +157,12 @@ internal static class PatchChecks
     /// <param name="job">The job.</param>
     /// <param name="isHost">Whether this machine is a Proxmox VE host.</param>
     /// <param name="runsUpdateCommands">Whether the agent's configuration says <c>update_commands: true</c>.</param>
-    /// <param name="helperEntry">How the download before a snapshot and the surveys of a repair enter a container.</param>
+    /// <param name="helperEntry">How checks, downloads and the surveys of a repair enter a container.</param>
     public static IReadOnlyList<string> Command(
         PatchJob job, bool isHost, bool runsUpdateCommands = false, ContainerEntry? helperEntry = null)
     {
-        var isHelper = job is { Mode: PatchMode.DryRun, Fetches: true } or { Stage: "survey" };
-        var entry = (isHelper ? helperEntry : null) ?? ContainerEntry.Pct;
+        var installsNothing = job.Mode is PatchMode.DryRun || job.Stage is "survey";
+        var entry = (installsNothing ? helperEntry : null) ?? ContainerEntry.Pct;
 
         // Not every Linux has ionice; there the I/O priority follows from the niceness.
         var isGentle = job.Gentle || job.KeepDownloadUntil is not null;

@@ -11,7 +11,7 @@ using NannyOrleans.Protocol.Inventories;
 namespace NannyOrleans.Agent.Peers;
 
 /// <summary>Adds their peers to the guests of an inventory. Not for use from two places at once.</summary>
-internal sealed class PeerDiscovery(Host host, ContainerProbe probe, TimeProvider clock)
+internal sealed class PeerDiscovery(Host host, ContainerProbe probe, TimeSpan discoveryInterval, TimeProvider clock)
 {
     private static readonly IPNetwork[] PrivateNetworks =
     [
@@ -21,13 +21,21 @@ internal sealed class PeerDiscovery(Host host, ContainerProbe probe, TimeProvide
 
     private readonly PeerMemory memory = new(host, clock);
     private readonly ContainerResolvers resolvers = new(host, clock);
+    private readonly SocketSampling sampling = new(discoveryInterval, clock);
     private readonly FileBytes file = new();
 
     // A guest can fill its routing table with a blocklist. It then only loses its discovered gateway or file servers.
     private readonly FileBytes textFile = new(1 << 20);
 
-    /// <summary>Has the DNS servers of a container read again, because a job has worked in it.</summary>
-    public void NoteWork(Vmid vmid) => resolvers.MarkDue(vmid);
+    /// <summary>Has the DNS servers and connections of a container read again, because a job has worked in it.</summary>
+    public void NoteWork(Vmid vmid)
+    {
+        resolvers.MarkDue(vmid);
+        sampling.MarkDue(vmid);
+    }
+
+    /// <summary>Has the connections of a container, or of all, read in the next inventory.</summary>
+    public void Forget(Vmid? vmid) => sampling.MarkDue(vmid);
 
     /// <summary>Returns the guests with their peers.</summary>
     /// <param name="guests">All guests of this node.</param>
@@ -84,8 +92,12 @@ internal sealed class PeerDiscovery(Host host, ContainerProbe probe, TimeProvide
     {
         var directory = string.Create(CultureInfo.InvariantCulture, $"/proc/{init.Pid}");
         var sockets = new SocketTable();
-        sockets.Add(Read($"{directory}/net/tcp"));
-        sockets.Add(Read($"{directory}/net/tcp6"));
+        if (sampling.TakeTurn(guest.Vmid))
+        {
+            sockets.Add(Read($"{directory}/net/tcp"));
+            sockets.Add(Read($"{directory}/net/tcp6"));
+        }
+
         var gateways = PeerFiles.FindGateways(ReadText($"{directory}/net/route"));
         var fileServers = PeerFiles.FindFileServers(ReadText($"{directory}/mounts"));
         if (!init.IsAlive())

@@ -391,9 +391,13 @@ observe_containers() {
 observe_sockets() {
     printf '@range\t%s\n' "$(cat /proc/sys/net/ipv4/ip_local_port_range)"
     {
-        queues=$(cat /proc/net/tcp /proc/net/tcp6 | awk '$4 == "0A" && $5 !~ /:0+$/ { print "queue", $10, $5 }')
-        if [ -n "$queues" ]; then printf '%s\n' "$queues" && sleep 1; fi
-        cat /proc/net/tcp /proc/net/tcp6 | awk '
+        tcp=$(cat /proc/net/tcp /proc/net/tcp6)
+        queues=$(printf '%s\n' "$tcp" | awk '$4 == "0A" && $5 !~ /:0+$/ { print "queue", $10, $5 }')
+        if [ -n "$queues" ]; then
+            printf '%s\n' "$queues" && sleep 1
+            tcp=$(cat /proc/net/tcp /proc/net/tcp6)
+        fi
+        printf '%s\n' "$tcp" | awk '
             { split($2, here, ":"); split($3, there, ":") }
             $4 == "0A" { is_listening[here[2]] = 1; if (here[2] ~ /^[0-7]/) print "tcp", here[1], here[2], $10, $5 }
             $4 == "01" && (here[1] "") != (there[1] "") && there[1] !~ /7F$/ && ++connections <= 5000 { ports[$10] = here[2] }

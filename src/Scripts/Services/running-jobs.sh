@@ -48,6 +48,8 @@ list_job_candidates() {
             for (i = 1; i <= count; i++) {
                 pid = pids[i]; owner = service[pid]; since = start[1]
                 if (pid == 1 || has_ended[pid] || (pid in is_supervised) || program[pid] == "sleep" || is_ours(pid)) continue
+                # It is connected to every service, and asking systemd whether it is a job would be slow.
+                if (owner == "systemd-journald") continue
                 if (owner == "" || owner ~ /^(sshd?|user@.*)$/ || role[pid] == "apart") kind = "login"
                 else if (owner ~ /^(crond?|cronie|anacron|atd)$/) kind = role[pid] == "first" ? "" : "cron"
                 else {

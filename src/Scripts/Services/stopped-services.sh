@@ -36,8 +36,15 @@ note_stopped_services() {
     [ -d /run/systemd/system ] && [ ! -s "$work/unfinished" ] || return 0
     list_units active,activating,reloading >"$work/active-units"
     [ -s "$work/active-units" ] || return 0
-    list_units inactive | print_units_where 'has["Result"] == "success" && has["InactiveEnterTimestampMonotonic"] + 0 > 0' \
-        >"$work/stopped-units"
+    list_units inactive | drop_boot_helpers \
+        | print_units_where 'has["Result"] == "success" && has["InactiveEnterTimestampMonotonic"] + 0 > 0' >"$work/stopped-units"
+}
+
+# Most inactive units are steps of systemd's own boot, and each query costs several milliseconds. Its optional daemons are enabled in /etc.
+drop_boot_helpers() {
+    ls -R /etc/systemd/system/ >"$work/configured-units" 2>/dev/null
+    awk 'FILENAME == ARGV[1] { is_configured[$0] = 1; next }
+        !/^(systemd-|initrd-|modprobe@)/ || /^systemd-nspawn@/ || ($0 in is_configured)' "$work/configured-units" -
 }
 
 # Debian's packages start their services through two helpers, and must accept that those refuse. A policy-rc.d could make them, but the

@@ -32,7 +32,8 @@ public sealed class PeerTests : IDisposable
         using var host = new LabHost();
         host.Write("route", string.Concat(Enumerable.Repeat($"{"*\t0100000A\t00000000\t0005",-127}\n", routes)));
 
-        var text = new PeerDiscovery(host.Host, ContainerProbe.LxcAttach, TimeProvider.System).ReadText(host.Host.At("/route"));
+        var discovery = new PeerDiscovery(host.Host, ContainerProbe.LxcAttach, TimeSpan.Zero, TimeProvider.System);
+        var text = discovery.ReadText(host.Host.At("/route"));
 
         Assert.Equal(isRead, text.Length > 0);
     }

@@ -65,7 +65,7 @@ public sealed class ProxmoxCommandTests : IDisposable
     [InlineData(PatchMode.Apply, null, true, "pct")]
     public void Only_a_run_that_installs_nothing_may_bypass_pct(PatchMode mode, string? stage, bool isAllowed, string program)
     {
-        var job = RunningAgent.Job(new("apt-update.sh", new string('a', 64)), mode: mode) with { Fetches = true, Stage = stage };
+        var job = RunningAgent.Job(new("apt-update.sh", new string('a', 64)), mode: mode) with { Stage = stage };
         var entry = ContainerEntry.Choose(host.Files.Host, isAllowed ? ContainerProbe.LxcAttach : ContainerProbe.Pct);
 
         Assert.Equal(program, PatchChecks.Command(job, isHost: true, helperEntry: entry)[0]);
