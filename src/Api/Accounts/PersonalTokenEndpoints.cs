@@ -6,7 +6,6 @@ using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Contracts.Accounts;
 using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
 using OpenIddict.Abstractions;
 using static OpenIddict.Abstractions.OpenIddictConstants;
 using Permissions = NannyOrleans.Domain.Access.Permissions;

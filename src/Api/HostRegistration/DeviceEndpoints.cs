@@ -7,7 +7,6 @@ using NannyOrleans.Api.Accounts;
 using NannyOrleans.Api.Audit;
 using NannyOrleans.Api.Http;
 using NannyOrleans.Domain;
-using NannyOrleans.Domain.Access;
 using NannyOrleans.Grains.History;
 using NannyOrleans.Protocol;
 using OpenIddict.Abstractions;

@@ -15,7 +15,7 @@ namespace NannyOrleans.Grains.PackageHolds;
 
 [GrainType("package-exceptions")]
 internal sealed class HoldsGrain(
-    [PersistentState("exceptions")] IPersistentState<HoldsState> stored,
+    [PersistentState("exceptions")] IPersistentState<PackageExceptionsState> stored,
     IPackageLists lists,
     Announcer changes,
     TimeProvider clock) : Grain, IHoldsGrain
@@ -107,11 +107,11 @@ internal sealed class HoldsGrain(
 
     private Task Store(IReadOnlyList<ExceptionRecord> next) => ReferenceEquals(next, stored.State.Exceptions)
         ? Task.CompletedTask
-        : stored.Replace(new HoldsState { Exceptions = next }, this, changes, new(ChangeKind.Holds));
+        : stored.Replace(new PackageExceptionsState { Exceptions = next }, this, changes, new(ChangeKind.Holds));
 }
 
 /// <summary>What is stored of the package exceptions.</summary>
-public sealed record HoldsState
+public sealed record PackageExceptionsState
 {
     /// <summary>All there are, the oldest first.</summary>
     public IReadOnlyList<ExceptionRecord> Exceptions { get; init; } = [];

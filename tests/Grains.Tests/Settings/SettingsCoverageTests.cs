@@ -14,7 +14,7 @@ public sealed class SettingsCoverageTests
     private static readonly string[] Moved =
     [
         "AlertSettings.Mutes", "AlertSettings.Rules", "AlertSettings.Targets", "GroupsState.Groups", "GroupsState.Protections",
-        "GuestNote.Annotation", "Member.Annotation", "HoldsState.Exceptions", "ScheduleBook.Freezes", "ScheduleBook.Schedules",
+        "GuestNote.Annotation", "Member.Annotation", "PackageExceptionsState.Exceptions", "ScheduleBook.Freezes", "ScheduleBook.Schedules",
         "GroupsState.GuestSettings", "AdvisoryBook.Accepted",
     ];
 

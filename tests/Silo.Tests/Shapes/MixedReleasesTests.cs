@@ -34,7 +34,7 @@ public sealed class MixedReleasesTests(SharedSilo shared)
         [typeof(FindingState)] = "Domain.Vulnerabilities.HoleState",
         [typeof(AppliedHold)] = "Domain.Operations.PackageExceptionApplied",
         [typeof(ClusterScope)] = "Domain.Access.Sight",
-        [typeof(HoldsState)] = "Grains.Exceptions.PackageExceptionsState",
+        [typeof(PackageExceptionsState)] = "Grains.Exceptions.PackageExceptionsState",
         [typeof(Permissions)] = "Domain.Access.Powers",
         [typeof(RebootForecast)] = "Domain.Campaigns.RestartForecast",
         [typeof(RebootOutlook)] = "Domain.Campaigns.RestartOutlook",

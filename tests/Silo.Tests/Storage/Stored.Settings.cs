@@ -179,7 +179,7 @@ internal static partial class Stored
                 PlatformFamily.Debian, "12", 90, "admin", Noon)],
         },
         ["script-content-state"] = new ScriptContentState { Content = "printf 'nanny-patch: started\\n' >&2\n" },
-        ["package-exceptions-state"] = new HoldsState
+        ["package-exceptions-state"] = new PackageExceptionsState
         {
             Exceptions =
             [
