@@ -34,7 +34,7 @@ public sealed class OutcomeTests : IAsyncLifetime
     good                | goes on | goes on  | 3 updated                         |                    | installs       | Good        |
     incomplete          | goes on | goes on  | 2 updated, 1 failed               | security-left-open | installs       | Incomplete  |
     failed              | stops   | halts    | 1 updated, 1 failed, 1 skipped    | no-space           | ring-stopped   | Failed      |
-    worse               | stops   | halts    | 1 updated, 1 became unhealthy, 1 skipped | probe-failed  | ring-stopped   | Unhealthy   | db
+    unhealthy           | stops   | halts    | 1 updated, 1 became unhealthy, 1 skipped | probe-failed  | ring-stopped   | Unhealthy   | db
     rolled back         | stops   | halts    | 1 updated, 1 failed, 1 skipped    | rolled-back        | not-tested-yet | RolledBack  |
     reverted            | stops   | halts    | 1 updated, 1 failed, 1 skipped    | reverted           | not-tested-yet | RolledBack  |
     futile rollback     | stops   | halts    | 1 updated, 1 failed, 1 skipped    | probe-failed       | ring-stopped   | RolledBack  | db
@@ -62,7 +62,7 @@ public sealed class OutcomeTests : IAsyncLifetime
     public static TheoryData<string, GuestType> Rows(GuestType type)
     {
         string[] all = [.. Cells.Skip(1).Select(row => row[0])];
-        var ofVm = TestSize.Of(usual: ["worse", "rolled back by hand"], whenLong: all);
+        var ofVm = TestSize.Of(usual: ["unhealthy", "rolled back by hand"], whenLong: all);
         return new MatrixTheoryData<string, GuestType>(type is GuestType.Qemu ? ofVm : all, [type]);
     }
 
@@ -70,7 +70,7 @@ public sealed class OutcomeTests : IAsyncLifetime
 
     private ProbeResult[] Failing => outcome switch
     {
-        "worse" or "accepted" or "futile rollback" or "futile revert" => Dead,
+        "unhealthy" or "accepted" or "futile rollback" or "futile revert" => Dead,
         "failed reload" => FailedReload,
         _ => [],
     };
@@ -241,7 +241,7 @@ public sealed class OutcomeTests : IAsyncLifetime
     {
         await fleet.End((await fleet.Until(() => Task.FromResult(update), id => id is not null, "the update of db"))!.Value);
         await Later(TimeSpan.FromMinutes(2));
-        if (outcome is "worse" or "accepted")
+        if (outcome is "unhealthy" or "accepted")
         {
             await fleet.Until(
                 async () => FollowUpProbes.WatchOf(await fleet.Grains.Inside(await fleet.Machine($"{db}"))),
