@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using Microsoft.EntityFrameworkCore;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
@@ -28,11 +29,12 @@ internal static class ChangeIndex
         var names = Normalize(string.Join('\n', HistoryTasks.ListNames(task)));
         var at = task.CompletedAt!.Value.ToUnixTimeMilliseconds();
         var nameList = CreateListId(at, names);
-        await database.Execute($"""INSERT INTO "change_names" ("Id", "Names") VALUES ({nameList}, {names}) ON CONFLICT ("Id") DO NOTHING""");
+        await database.Execute(
+            $"""INSERT INTO "change_names" ("Id", "Names") VALUES ({nameList}, {names}) ON CONFLICT ("Id") DO NOTHING""");
         await database.Execute(
             $"""
             INSERT INTO "changes" ("Id", "At", "Cluster", "Target", "Work", "NameList")
-            VALUES ({task.Id.Value}, {at}, {task.Cluster.Value}, {task.Target}, {task.Work.ToString()}, {nameList})
+            VALUES ({task.Id.Value}, {at}, {task.Cluster.Value}, {task.Target}, {GetStoredName(task.Work)}, {nameList})
             ON CONFLICT ("Id") DO NOTHING
             """);
     }
@@ -114,8 +116,17 @@ internal static class ChangeIndex
         var from = part.From?.ToUnixTimeMilliseconds() ?? long.MinValue;
         var until = part.Until?.ToUnixTimeMilliseconds() ?? long.MaxValue;
         rows = rows.Where(row => row.Target == part.Target && row.At >= from && row.At <= until);
-        return part.Work?.ToString() is { } work ? rows.Where(row => row.Work == work) : rows;
+        if (part.Work is not { } kind)
+        {
+            return rows;
+        }
+
+        var work = GetStoredName(kind);
+        return rows.Where(row => row.Work == work);
     }
+
+    // The JSON name, which stays the same when the enum's member is renamed.
+    private static string GetStoredName(WorkKind work) => JsonSerializer.SerializeToElement(work).ToString();
 
     private sealed class Row
     {
