@@ -25,7 +25,7 @@ public sealed class OwnersChoiceTests
             PostInstall = """
                 [ ! -e /usr/sbin/policy-rc.d ]
                 deb-systemd-invoke restart db.service crashed.service new.service asked.service; invoke-rc.d web restart
-                deb-systemd-invoke start pg.service; systemctl restart vendor.service
+                deb-systemd-invoke start pg.service systemd-swap@0.service systemd-dns.service; systemctl restart vendor.service
                 sed -i '1c ActiveState=inactive' /units/sql.service; deb-systemd-invoke start sql.service
                 """,
         });
@@ -33,7 +33,10 @@ public sealed class OwnersChoiceTests
         await machine.Succeed("""
             chmod +x /usr/bin/systemctl; mkdir -p /units /run/systemd/system; rm -f /usr/sbin/policy-rc.d
             unit() { name=$1 state=$2; shift 2; printf '%s\n' "ActiveState=$state" Result=success "$@" >"/units/$name"; }
-            for name in db web vendor pg@main sql@test; do unit $name.service inactive InactiveEnterTimestampMonotonic=7; done
+            for name in db web vendor pg@main sql@test systemd-swap@0 systemd-dns; do
+                unit $name.service inactive InactiveEnterTimestampMonotonic=7
+            done
+            touch /run/systemd/system/systemd-dns.service
             unit asked.service inactive InactiveEnterTimestampMonotonic=7 TriggeredBy=asked.socket; unit asked.socket active
             unit crashed.service failed InactiveEnterTimestampMonotonic=7; unit new.service inactive InactiveEnterTimestampMonotonic=0
             unit pg.service activating; unit sql.service active SubState=running

@@ -40,11 +40,12 @@ note_stopped_services() {
         | print_units_where 'has["Result"] == "success" && has["InactiveEnterTimestampMonotonic"] + 0 > 0' >"$work/stopped-units"
 }
 
-# Most inactive units are steps of systemd's own boot, and each query costs several milliseconds. Its optional daemons are enabled in /etc.
+# Most inactive units are steps of systemd's own boot, and each query costs several milliseconds. Its optional daemons are enabled, or
+# are instances that the owner has configured.
 drop_boot_helpers() {
-    ls -R /etc/systemd/system/ >"$work/configured-units" 2>/dev/null
+    ls -R /etc/systemd/system/ /run/systemd/system/ >"$work/configured-units" 2>/dev/null
     awk 'FILENAME == ARGV[1] { is_configured[$0] = 1; next }
-        !/^(systemd-|initrd-|modprobe@)/ || /^systemd-nspawn@/ || ($0 in is_configured)' "$work/configured-units" -
+        !/^(systemd-|initrd-|modprobe@)/ || /^systemd-.*@/ || ($0 in is_configured)' "$work/configured-units" -
 }
 
 # Debian's packages start their services through two helpers, and must accept that those refuse. A policy-rc.d could make them, but the
