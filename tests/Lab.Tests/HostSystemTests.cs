@@ -139,6 +139,17 @@ public sealed class HostSystemTests
         Assert.Equal(2, (await lab.Run("pve1", "getent hosts download.proxmox.com")).ExitCode);
     }
 
+    [Fact]
+    public async Task Df_reports_the_root_disk_that_pvesh_does_wherever_the_lab_is_stored()
+    {
+        await using var lab = await LabUnderTest.Up("--simulated", "--hosts", "1", "--containers", "1");
+        var status = JsonNode.Parse(await lab.Must("pve1", "pvesh get /nodes/pve1/status --output-format json"))!;
+
+        var size = await lab.Must("pve1", $"df -B1 --output=size {lab.Root("pve1")}/var/tmp | tail -n 1");
+        Assert.Equal($"{status["rootfs"]!["total"]}", size.Trim());
+        Assert.Equal(1, (await lab.Run("pve1", $"df {lab.Root("pve1")}/missing")).ExitCode);
+    }
+
     [Theory]
     [InlineData("dnf", "rocky", "dnf -q check-update | grep -c ^lab-; dnf -q -y upgrade --exclude=lab-web >/dev/null 2>&1", "rpm -q --qf '%{name} %{version}\\n' lab-db lab-web")]
     [InlineData("zypper", "opensuse-leap", "zypper -n -q list-updates | grep -c '| lab-'; zypper -n addlock lab-web >/dev/null; zypper -n update >/dev/null", "rpm -q --qf '%{name} %{version}\\n' lab-db lab-web")]

@@ -54,6 +54,8 @@ internal static class HostRoot
         LabDirectory.Replace($"{root}/usr/bin/env", env, Guests.SimulatedGuests.Executable);
         LabDirectory.Replace($"{root}/usr/bin/getent", NameService(root), Guests.SimulatedGuests.Executable);
         LabDirectory.Replace($"{root}/usr/sbin/nft", Resource.Text("host/nft.sh"), Guests.SimulatedGuests.Executable);
+        var df = Resource.Text("host/df.sh").Replace("ROOT", Quote(root), StringComparison.Ordinal);
+        LabDirectory.Replace($"{root}/usr/bin/df", df, Guests.SimulatedGuests.Executable);
         foreach (var tool in new[] { "lxc-attach", "lxc-info" })
         {
             LabDirectory.Replace($"{root}/usr/bin/{tool}", LxcTool(directory, plan, host.Name, tool), Guests.SimulatedGuests.Executable);
