@@ -21,7 +21,10 @@ internal static class ServerLimits
         // Who sends slowly so as to hold a connection ("slow loris") holds it no longer than this; the grace is for a network that pauses.
         limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);
         limits.MinRequestBodyDataRate = new(bytesPerSecond: 1024, gracePeriod: TimeSpan.FromSeconds(5));
-        limits.KeepAliveTimeout = TimeSpan.FromSeconds(60);
+
+        // The client has to give up an idle connection first, or a request that it sends while we close it is lost. .NET and nginx
+        // keep one for a minute, and Caddy for two.
+        limits.KeepAliveTimeout = TimeSpan.FromSeconds(130);
     }
 
     /// <summary>For agents' messages: the largest inventory has 3,000 guests in 1.5 MB.</summary>
