@@ -57,7 +57,7 @@ name_failures() {
 print_section() {
     [[ -n $2 ]] || return 0
     say "$1"
-    cut -c 1-400 <<<"$2"
+    cut -c 1-1000 <<<"$2"
 }
 
 # Lists skipped tests below their reasons. Without root there are hundreds, so only CI, which fails for them, names more than five for a reason.
