@@ -107,6 +107,7 @@ make_deb() {
     } >"$staging/control"
     mv "$staging/control" "$root/DEBIAN/control"
     (cd "$root" && find -- [a-z]* -type f -print0 | sort -z | xargs -0 md5sum >DEBIAN/md5sums)
+    install deploy/debian/preinst.sh "$root/DEBIAN/preinst"
     for script in postinst prerm postrm; do
         [[ ! -e $own/$script.sh ]] || install "$own/$script.sh" "$root/DEBIAN/$script"
     done
