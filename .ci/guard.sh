@@ -38,7 +38,7 @@ started() {
 
 remove() {
     local processes lab=artifacts/lab/nanny-lab path name
-    [[ -x $lab ]] || lab=src/Lab/bin/Release/net10.0/nanny-lab
+    [[ -x $lab ]] || lab=src/Lab/bin/Release/net11.0/nanny-lab
     # First what could start something else, then containers, whose control groups LXC removes.
     kill -KILL -- "-$command" 2>/dev/null
     sed -n "s|^.* @\($directory/.*\)/\([^/]*\)/command\$|\1 \2|p" /proc/net/unix | sort -u | while read -r path name; do

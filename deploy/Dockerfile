@@ -3,7 +3,7 @@
 #   docker build -f deploy/Dockerfile --target api  -t nannyorleans/api  .
 #   docker build -f deploy/Dockerfile --target silo -t nannyorleans/silo .
 # Neither writes anything but in /var/lib/nannyorleans and /tmp: the rest can be read-only.
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY .editorconfig Directory.Build.props Directory.Packages.props global.json ./
 COPY src src
@@ -13,7 +13,7 @@ COPY UPGRADING.md ./
 RUN dotnet publish src/Api --configuration Release --use-current-runtime --output /out/api \
     && dotnet publish src/Silo --configuration Release --use-current-runtime --output /out/silo
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS server
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS server
 # Keys lie here, and without PostgreSQL the databases.
 RUN mkdir /var/lib/nannyorleans && chown "$APP_UID:$APP_UID" /var/lib/nannyorleans && chmod 0700 /var/lib/nannyorleans
 # Asks, as a balancer does, whether the server can work. There is no curl in the image, and none is needed.

@@ -25,11 +25,13 @@ if [[ ! -d $built/Ctl ]]; then
     work=$(mktemp -d)
     trap 'rm -rf "$work"; end_compiler' EXIT
     git archive "$commit" | tar -x -C "$work"
-    mkdir "$work/built"
+
+    # A release asks for the SDK of its day. Today's builds it too, and it brings along the runtime that it was written for.
+    cp global.json "$work"
     for project in Api Agent Ctl; do
         # The compiler outlives a build, so it must not get the lock.
-        (cd "$work" && compile build "src/$project" "${checked[@]}" -nodeReuse:false >&2 9>&-)
-        cp -r "$work/src/$project/bin/Release/net10.0" "$work/built/$project"
+        (cd "$work" && compile build "src/$project" "${checked[@]}" --use-current-runtime --self-contained --output "built/$project" \
+            -nodeReuse:false >&2 9>&-)
     done
 
     rm "$work"/built/Api/*.staticwebassets.runtime.json # it names the sources, which are about to go; no test needs these styles

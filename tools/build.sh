@@ -33,7 +33,7 @@ build_server() { publish_built Api; }
 
 # Gives the server our libraries that were just compiled beforehand for nannyctl. They would come out the same, byte for byte.
 share_compiled_libraries() {
-    local compiled=obj/Release/net10.0/R2R
+    local compiled=obj/Release/net11.0/R2R
     mkdir -p "src/Api/$compiled"
     cp -pu "src/Ctl/$compiled"/NannyOrleans.*.dll "src/Api/$compiled"
 }
@@ -42,7 +42,7 @@ share_compiled_libraries() {
 build_silo() {
     local library name
     rm -rf artifacts/silo
-    cp -a src/Silo/bin/Release/net10.0 artifacts/silo
+    cp -a src/Silo/bin/Release/net11.0 artifacts/silo
     for library in artifacts/silo/*.dll; do
         name=${library##*/}
         if [[ -e artifacts/api/$name ]]; then cp -p "artifacts/api/$name" "$library"; fi
@@ -63,7 +63,7 @@ build_agent() {
     if ! can_be_native; then
         echo "Without clang and zlib1g-dev the agent is not built as a native binary; it runs on the .NET runtime here."
         quiet_build build src/Agent
-        agent=(dotnet src/Agent/bin/Release/net10.0/nannyagent.dll)
+        agent=(dotnet src/Agent/bin/Release/net11.0/nannyagent.dll)
     elif [[ ! -x ${agent[0]} || -n $(find src/{Agent,Health,Scripts,Protocol,Readers} Directory.* -newer "${agent[0]}" -not -path '*/bin/*' -not -path '*/obj/*' -type f -print -quit) ]]; then
         publish_built Agent
         touch "${agent[0]}"
@@ -98,7 +98,7 @@ make_bases() {
 find_lab() {
     lab_program=artifacts/lab/nanny-lab
     if ! lab_is_native; then
-        lab_program=src/Lab/bin/Release/net10.0/nanny-lab
+        lab_program=src/Lab/bin/Release/net11.0/nanny-lab
         build_projects src/Lab/Lab.csproj
     fi
 }
@@ -108,9 +108,13 @@ lab_bases() {
     if [[ $EUID -eq 0 ]] && command -v mmdebstrap >/dev/null; then timeout -k 30 2h "$lab_program" bases "$@" >/dev/null; fi
 }
 
+need_node() {
+    [[ $(node --version 2>/dev/null || true) =~ ^v([0-9]+) && ${BASH_REMATCH[1]} -ge 26 ]] ||
+        stop "The end-to-end tests need Node.js 26 or later, which Debian doesn't have. See https://nodejs.org/en/download"
+}
+
 # What makes a client of the REST API. Where it can't be brought, the test tries once more and says why.
 bring_generator() {
-    command -v npm >/dev/null || need_packages nodejs npm
     tests/EndToEnd.Tests/GeneratedClient/client.sh install >/dev/null 2>&1 || true
 }
 

@@ -9,10 +9,10 @@ demo_command() {
     # Short, because LXC's socket names have to fit a path below it; not in the clone, because another user may own that.
     if [[ $EUID -eq 0 ]]; then demo=/var/lib/nanny-demo; else demo=${HOME:?}/.local/share/nanny-demo; fi
     demo=${NANNY_DEMO_DIR:-$demo}
-    if lab_is_native; then lab=(artifacts/lab/nanny-lab); else lab=(src/Lab/bin/Release/net10.0/nanny-lab); fi
-    agent=("$PWD/src/Agent/bin/Release/net10.0/nannyagent")
-    ctl=(src/Ctl/bin/Release/net10.0/nannyctl)
-    api=src/Api/bin/Release/net10.0/nanny-api
+    if lab_is_native; then lab=(artifacts/lab/nanny-lab); else lab=(src/Lab/bin/Release/net11.0/nanny-lab); fi
+    agent=("$PWD/src/Agent/bin/Release/net11.0/nannyagent")
+    ctl=(src/Ctl/bin/Release/net11.0/nannyctl)
+    api=src/Api/bin/Release/net11.0/nanny-api
     if [[ -n ${NANNY_DEMO_PROGRAMS:-} ]]; then
         agent=("$NANNY_DEMO_PROGRAMS/agent/nannyagent")
         ctl=("$NANNY_DEMO_PROGRAMS/ctl/nannyctl")

@@ -48,10 +48,10 @@ package_table() {
         [inputs
             | (.project.restore.projectPath | test("/src/[^/]*/[^/]*$")) as $src
             | .project.restore.projectName as $project
-            | (.project.frameworks["net10.0"].dependencies // {}) as $asked
+            | (.project.frameworks["net11.0"].dependencies // {}) as $asked
             | ($asked | keys | map(ascii_downcase)) as $direct
             | ($asked | with_entries(select(.value.autoReferenced)) | keys | map(ascii_downcase)) as $sdk
-            | (.targets["net10.0"] | with_entries(select(.value.type == "package" and (.key | ascii_downcase | split("/")[0] | IN($sdk[]) | not)))) as $packages
+            | (.targets["net11.0"] | with_entries(select(.value.type == "package" and (.key | ascii_downcase | split("/")[0] | IN($sdk[]) | not)))) as $packages
             | $packages | keys[] | split("/") as [$id, $version]
             | { $id, $version, $src, by: (if ($id | ascii_downcase | IN($direct[])) then [$project]
                 else [$packages | to_entries[] | select(.value.dependencies // {} | keys | map(ascii_downcase) | index($id | ascii_downcase)) | .key | split("/")[0]] end) }]
@@ -83,10 +83,9 @@ words_of() { sed 's/\[[.]\]/./g; s/|/, /g' <<<"$1"; }
 certain() { awk -F ' *[|] *' '/^[|]/ { print $2, ($5 ~ /[Nn]anny/ ? $3 : ""), $4 }' | LC_ALL=C sort -u; }
 
 # Whether an npm package has a licence that is none for tests; prints which.
-# The package "only" states its licence in its readme instead of its metadata.
 unfree_generator() {
-    jq -r '{ "node_modules/only@0.0.2": "MIT" } as $stated | .packages | del(.[""]) | to_entries[]
-        | "\(.key): \(.value.license // $stated[.key + "@" + .value.version] // "not said")"' "${npm_locks[@]}" |
+    jq -r '.packages | del(.[""]) | to_entries[]
+        | "\(.key): \(.value.license // "not said")"' "${npm_locks[@]}" |
         grep -vE ": ($test_licences|ISC|Python-2[.]0)$"
 }
 
@@ -97,7 +96,7 @@ unfree() { grep -E '^[|]' | grep -vE "^[|] Package|^[|]---|[|] ($1) [|]"; }
 known_vulnerabilities() {
     local work said known=Newtonsoft.Json version=12.0.1 found='has the following vulnerable packages'
     work=$(mktemp -d)
-    printf '<Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup><ItemGroup><PackageReference Include="%s" Version="%s" /></ItemGroup></Project>\n' \
+    printf '<Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup><ItemGroup><PackageReference Include="%s" Version="%s" /></ItemGroup></Project>\n' \
         "$known" "$version" >"$work/known.csproj"
     if ! said=$({ timeout 60 dotnet restore "$work/known.csproj" --nologo --verbosity quiet && timeout 60 dotnet list "$work/known.csproj" package --vulnerable; } 2>&1); then
         echo "Not checked: $known $version, of which a vulnerability is known, could not be looked up: $(tail -n 1 <<<"$said")"

@@ -191,6 +191,7 @@ build_tests() {
         return
     fi
 
+    if has EndToEnd; then need_node; fi
     install_test_packages &
     installing=$!
     if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then systems+=(lab); fi
@@ -286,7 +287,7 @@ run_row() {
 
 # Runs the tests of one project, built already. NAME.log says what came of each, and in a long run NAME.total how many there are.
 run_tests() {
-    local program=tests/${1%-*}.Tests/bin/Release/net10.0/NannyOrleans.${1%-*}.Tests files=$results/$1 chosen=()
+    local program=tests/${1%-*}.Tests/bin/Release/net11.0/NannyOrleans.${1%-*}.Tests files=$results/$1 chosen=()
     case $size in
         check)
             chosen=(--filter-not-trait Size=Long)

@@ -34,5 +34,8 @@ jobs:
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE" # the clone is not root's
       - uses: actions/setup-dotnet@a98b56852c35b8e3190ac28c8c2271da59106c68 # v6.0.0
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
+      - uses: actions/setup-node@8fccf151e3ba8038c300f83b40c8fd1e94f9c5ce # v7.2.0
+        with:
+          node-version: 26
       - run: .ci/run ${{ matrix.job }}

@@ -26,7 +26,7 @@ jobs:
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE" # the clone is not root's
       - uses: actions/setup-dotnet@a98b56852c35b8e3190ac28c8c2271da59106c68 # v6.0.0
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - name: Write the keys into files
         env:
           RELEASE_KEY: ${{ secrets.RELEASE_KEY }}

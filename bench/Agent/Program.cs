@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net.Http.Json;
 using NannyOrleans.Bench;
 
 // What the agent costs its host: CPU at the default intervals, memory idle and after 2,000 jobs. Beside it, on the same machine in the same

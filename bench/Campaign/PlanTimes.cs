@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.Http.Json;
 using NannyOrleans.Bench.Fleet;
 
 namespace NannyOrleans.Bench.Campaign;

@@ -62,7 +62,8 @@ internal sealed class ServerProgram(string program, int port, IReadOnlyDictionar
         process.ErrorDataReceived += (_, line) => Take(line.Data);
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
-        if (await Task.WhenAny(up.Task, process.WaitForExitAsync(), Task.Delay(TimeSpan.FromMinutes(3))) != up.Task)
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(3));
+        if (await Task.WhenAny(up.Task, process.WaitForExitAsync(limit.Token)) != up.Task)
         {
             throw new InvalidOperationException($"{program} does not start:\n{Log}");
         }

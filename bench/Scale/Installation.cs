@@ -104,7 +104,7 @@ internal sealed class Installation : IAsyncDisposable
     private static async Task<Process> StartSilo(IEnumerable<(string Name, string Value)> settings)
     {
         // As it is built: of the silo's program nothing is published for benchmarks.
-        var start = new ProcessStartInfo("setpriv", ["--pdeathsig", "KILL", "dotnet", $"{BenchServer.Repository}/src/Silo/bin/Release/net10.0/nanny-silo.dll"]) { WorkingDirectory = "/", RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("setpriv", ["--pdeathsig", "KILL", "dotnet", $"{BenchServer.Repository}/src/Silo/bin/Release/net11.0/nanny-silo.dll"]) { WorkingDirectory = "/", RedirectStandardOutput = true };
         foreach (var (name, value) in settings)
         {
             start.Environment[$"NANNY_{name}"] = value;

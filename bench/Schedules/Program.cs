@@ -12,7 +12,7 @@ var tests = new Dictionary<string, string>
     ["due"] = "*.YearTests.Guests_that*",
 };
 var start = new ProcessStartInfo(
-    $"{repository}/tests/Api.Tests/bin/Release/net10.0/NannyOrleans.Api.Tests",
+    $"{repository}/tests/Api.Tests/bin/Release/net11.0/NannyOrleans.Api.Tests",
     ["--filter-method", .. args is [var only] ? [tests[only]] : tests.Values.ToArray()]);
 start.Environment["NANNY_TEST_SIZE"] = "all";
 start.Environment["NANNY_SCHEDULE_FIGURES"] = figures;

@@ -6,7 +6,7 @@ namespace NannyOrleans.Bench;
 internal static class LabProgram
 {
     /// <summary>The native one where there is one. Never its assembly: a host's commands start the program that made them.</summary>
-    public static string Path => File.Exists(Native) ? Native : $"{BenchServer.Repository}/src/Lab/bin/Release/net10.0/nanny-lab";
+    public static string Path => File.Exists(Native) ? Native : $"{BenchServer.Repository}/src/Lab/bin/Release/net11.0/nanny-lab";
 
     private static string Native => $"{BenchServer.Repository}/artifacts/lab/nanny-lab";
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Http.Json;
 using System.Net.ServerSentEvents;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
@@ -221,7 +220,7 @@ internal sealed class NannyServer : IDisposable
             HasSaidNotice = response.Headers.TryGetValues("X-Notice", out var notices);
             foreach (var notice in notices ?? [])
             {
-                await Console.Error.WriteLineAsync(Safe.Line(Uri.UnescapeDataString(notice)));
+                Console.Error.WriteLine(Safe.Line(Uri.UnescapeDataString(notice)));
             }
 
             return read(await response.Content.ReadAsStringAsync(patience.Token));

@@ -70,7 +70,7 @@ public static class ServerProcess
             return 0;
         }
 
-        await Console.Error.WriteLineAsync($"{AppDomain.CurrentDomain.FriendlyName}: Shutdown took longer than {StopLimit.TotalSeconds:0} s; exiting. Other servers take over.");
+        Console.Error.WriteLine($"{AppDomain.CurrentDomain.FriendlyName}: Shutdown took longer than {StopLimit.TotalSeconds:0} s; exiting. Other servers take over.");
         return 1;
     }
 

@@ -18,7 +18,7 @@ public sealed class TestRunnerTests : IAsyncLifetime
         cp -r '{{ProjectFile.Repository()}}'/{nanny,tools,.ci,.gitignore} .
         echo 'build_tests() { :; }; end_compiler() { :; }' >>tools/test.sh
         mkdir -p tests/Architecture.Tests/bin/Release
-        ln -s '{{AppContext.BaseDirectory}}' tests/Architecture.Tests/bin/Release/net10.0
+        ln -s '{{AppContext.BaseDirectory}}' tests/Architecture.Tests/bin/Release/net11.0
         git init -q && git add . && git -c user.name=Test -c user.email=test@example.invalid commit -qm Start
         """);
 

@@ -17,6 +17,9 @@ public sealed class ClusterUsers : ICollectionFixture<Cluster>;
 [CollectionDefinition(nameof(GuestLab))]
 public sealed class GuestLabUsers : ICollectionFixture<GuestLab>;
 
+[CollectionDefinition(nameof(ProtectionLab))]
+public sealed class ProtectionLabUsers : ICollectionFixture<ProtectionLab>;
+
 /// <summary>The tests of a collection run one after the other. If a long one began last, all would wait for it alone.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {

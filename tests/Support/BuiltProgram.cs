@@ -7,7 +7,7 @@ internal static class BuiltProgram
     public static string Repository =>
         AppContext.BaseDirectory[..AppContext.BaseDirectory.LastIndexOf("/tests/", StringComparison.Ordinal)];
 
-    /// <summary>Where a project's output is below its folder, such as <c>bin/Release/net10.0/</c>.</summary>
+    /// <summary>Where a project's output is below its folder, such as <c>bin/Release/net11.0/</c>.</summary>
     public static string Output =>
         AppContext.BaseDirectory[(AppContext.BaseDirectory.LastIndexOf("/bin/", StringComparison.Ordinal) + 1)..];
 

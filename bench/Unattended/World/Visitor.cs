@@ -15,7 +15,7 @@ internal sealed class Visitor(Homelab homelab)
         while (!work.IsCompleted)
         {
             NoteAnswer((await homelab.Use(Machine.Web)).Output.Trim());
-            await Task.WhenAny(work, Task.Delay(Interval));
+            await work.WaitAsync(Interval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await work;

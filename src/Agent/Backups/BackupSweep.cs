@@ -17,7 +17,7 @@ internal sealed class BackupSweep(PveNode node)
     public async Task Import(string storage)
     {
         // A new host has no backups of ours, and its first discovery should not wait for these commands.
-        if (node.Backups.HasImported(storage) || !new JobJournal(node.Host, node.Clock).All().Any() || !TakeTurn(storage))
+        if (node.Backups.HasImported(storage) || new JobJournal(node.Host, node.Clock).All().Count == 0 || !TakeTurn(storage))
         {
             return;
         }

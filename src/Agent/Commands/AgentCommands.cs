@@ -79,10 +79,10 @@ internal static class AgentCommands
         {
             foreach (var problem in result.Errors)
             {
-                await error.WriteLineAsync(PlainText.Of(problem.Message));
+                error.WriteLine(PlainText.Of(problem.Message));
             }
 
-            await error.WriteLineAsync("Try: nannyagent --help");
+            error.WriteLine("Try: nannyagent --help");
             return WrongUse;
         }
 

@@ -72,7 +72,7 @@ internal static class DoctorCommand
             return terminal.Fail(NotKnown, e.Message);
         }
 
-        await terminal.Output.WriteAsync(json
+        terminal.Output.Write(json
             ? JsonSerializer.Serialize(diagnosis, ProtocolJson.Default.Diagnosis) + "\n"
             : DiagnosisText.Of(diagnosis, ReferenceEquals(terminal.Output, Console.Out) && !Console.IsOutputRedirected));
         return ExitCode(diagnosis);

@@ -46,7 +46,7 @@ internal static class RegisterCommand
             if (why is not null)
             {
                 // Before anybody approves it: on a Proxmox VE host that lacks something this is the moment to notice.
-                await terminal.Output.WriteLineAsync(PlainText.Of(
+                terminal.Output.WriteLine(PlainText.Of(
                     $"Registering as a standalone machine, because this is not a Proxmox VE host: {why}."));
             }
         }
@@ -61,12 +61,12 @@ internal static class RegisterCommand
 
         foreach (var warning in apiUrls.Select(ServerUrl.Warning).OfType<string>())
         {
-            await terminal.Error.WriteLineAsync(warning);
+            terminal.Error.WriteLine(warning);
         }
 
         if (config is not null && !apiUrls.Any(url => ServerUrl.IsAmong(url, config.ApiUrls)))
         {
-            await terminal.Error.WriteLineAsync($"WARNING: {path} says api_url: {ServerUrl.Text(config.ApiUrls, ", ")}; run will refuse to work until it says the same as --api-url.");
+            terminal.Error.WriteLine($"WARNING: {path} says api_url: {ServerUrl.Text(config.ApiUrls, ", ")}; run will refuse to work until it says the same as --api-url.");
         }
 
         using var http = ServerHttp.Create(new ServerTrust(host));
@@ -78,7 +78,7 @@ internal static class RegisterCommand
                 && (known.Cluster.IsMachine || known.Node == identity.Node)
                 && await KeepIfAccepted(host, known, apiUrls, options.IsMove, cancellationToken))
             {
-                await terminal.Output.WriteLineAsync($"Already registered as agent {known.AgentId}.");
+                terminal.Output.WriteLine($"Already registered as agent {known.AgentId}.");
                 return AgentCommands.Done;
             }
 

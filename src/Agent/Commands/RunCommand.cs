@@ -60,7 +60,7 @@ internal static partial class RunCommand
 
         foreach (var warning in config.ApiUrls.Select(ServerUrl.Warning).OfType<string>())
         {
-            await terminal.Error.WriteLineAsync(warning);
+            terminal.Error.WriteLine(warning);
         }
 
         FileStream only;
@@ -107,7 +107,7 @@ internal static partial class RunCommand
         catch (IOException e)
         {
             // pmxcfs may be down, and then the server should hear exactly that: the inventory will say so. Who we are is in the credentials.
-            await terminal.Error.WriteLineAsync(PlainText.Of($"nannyagent: cannot check which host this is: {e.Message}"));
+            terminal.Error.WriteLine(PlainText.Of($"nannyagent: cannot check which host this is: {e.Message}"));
             return null;
         }
 

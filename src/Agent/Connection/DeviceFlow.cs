@@ -52,26 +52,26 @@ internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> serv
         }
 
         var expires = clock.GetUtcNow() + TimeSpan.FromSeconds(code.ExpiresIn is > 0 and var lifetime ? lifetime : DefaultLifetimeSeconds);
-        await output.WriteLineAsync(identity.Cluster.IsMachine
+        output.WriteLine(identity.Cluster.IsMachine
             ? $"Registering machine {PlainText.Of(identity.Hostname, 80)} ({identity.Cluster}) as {identity.Node}."
             : $"Registering host {identity.Node} of cluster {PlainText.Of(identity.ClusterName, 80)} ({identity.Cluster}).");
-        await output.WriteLineAsync("Open this address in a browser and approve the code:");
-        await output.WriteLineAsync();
-        await output.WriteLineAsync($"  address: {PlainText.Of(uri)}");
-        await output.WriteLineAsync($"  code:    {PlainText.Of(userCode, 80)}");
+        output.WriteLine("Open this address in a browser and approve the code:");
+        output.WriteLine();
+        output.WriteLine($"  address: {PlainText.Of(uri)}");
+        output.WriteLine($"  code:    {PlainText.Of(userCode, 80)}");
         if (code.VerificationUriComplete is { Length: > 0 } complete)
         {
-            await output.WriteLineAsync($"  or both: {PlainText.Of(complete)}");
+            output.WriteLine($"  or both: {PlainText.Of(complete)}");
         }
 
-        await output.WriteLineAsync(code.QrCode is { Length: < 8000 } picture ? PlainText.Lines($"\n{picture}\n") : string.Empty);
+        output.WriteLine(code.QrCode is { Length: < 8000 } picture ? PlainText.Lines($"\n{picture}\n") : string.Empty);
         if (Options.AsMember && membership is not null)
         {
-            await output.WriteLineAsync(
+            output.WriteLine(
                 "If another host of this cluster is approved already, this one continues by itself in a few seconds.");
         }
 
-        await output.WriteLineAsync($"Waiting until {expires.ToString("u", CultureInfo.InvariantCulture)} ...");
+        output.WriteLine($"Waiting until {expires.ToString("u", CultureInfo.InvariantCulture)} ...");
         await output.FlushAsync(cancellationToken);
         return await Poll(identity, membership, deviceCode, expires, TimeSpan.FromSeconds(code.Interval is > 0 and var asked ? asked : DefaultIntervalSeconds), cancellationToken);
     }
@@ -101,7 +101,7 @@ internal sealed class DeviceFlow(TokenEndpoint endpoint, IReadOnlyList<Uri> serv
                 // The person may be approving right now: the code's own end is the only end.
                 if (lastProblem != e.Message)
                 {
-                    await output.WriteLineAsync($"Still trying: {PlainText.Of(e.Message)}");
+                    output.WriteLine($"Still trying: {PlainText.Of(e.Message)}");
                 }
 
                 lastProblem = e.Message;

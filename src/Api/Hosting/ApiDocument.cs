@@ -39,6 +39,7 @@ internal static class ApiDocument
     };
 
     public static void AddApiDocument(this IServiceCollection services) => services.AddOpenApi(document => document
+        .KeepReleasedVersion()
         .KeepReleasedNames()
         .AddSchemaTransformer<AgentRowSchema>()
         .AddSchemaTransformer<WireSchema>()
@@ -48,6 +49,13 @@ internal static class ApiDocument
         .AddOperationTransformer(AskForJson)
         .AddOperationTransformer(NamePermission)
         .AddDocumentTransformer(Introduce));
+
+    // ASP.NET Core's default is 3.2, which a generator that was set up for 3.1 may refuse.
+    private static OpenApiOptions KeepReleasedVersion(this OpenApiOptions document)
+    {
+        document.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1;
+        return document;
+    }
 
     private static OpenApiOptions KeepReleasedNames(this OpenApiOptions document)
     {
@@ -86,10 +94,11 @@ internal static class ApiDocument
 
     private static Task AddProblem(OpenApiOperation operation, OpenApiOperationTransformerContext context, CancellationToken cancellation)
     {
+        var problem = new OpenApiMediaType { Schema = new OpenApiSchemaReference(nameof(ProblemDetails), context.Document) };
         operation.Responses!["default"] = new OpenApiResponse
         {
             Description = "Why it was not done.",
-            Content = new Dictionary<string, OpenApiMediaType> { ["application/problem+json"] = new() { Schema = new OpenApiSchemaReference(nameof(ProblemDetails), context.Document) } },
+            Content = new Dictionary<string, IOpenApiMediaType> { ["application/problem+json"] = problem },
         };
         return Task.CompletedTask;
     }

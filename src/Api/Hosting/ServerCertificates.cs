@@ -30,8 +30,10 @@ internal sealed partial class ServerCertificates(ILoggerFactory loggers, OwnCert
         https.OnAuthenticate = Show;
         if (own is not null && files is not null)
         {
+#pragma warning disable CS0618 // Its successor is set per endpoint, before we know whether that is HTTPS, and would time out plain HTTP too.
             https.TlsClientHelloBytesCallback =
                 (connection, hello) => connection.Items[typeof(ClientHello)] = ClientHello.ServerName(hello.ToArray());
+#pragma warning restore CS0618
         }
     }
 

@@ -110,6 +110,6 @@ internal sealed record JsonBody<T>(T Value) : IJsonBody, IEndpointParameterMetad
             return [];
         }
 
-        return ReleasedForms.Unnamed(Json.GetTypeInfo(typeof(T)), body.EnumerateObject().Select(field => field.Name));
+        return ReleasedForms.Unnamed(Json.GetTypeInfo<T>(), body.EnumerateObject().Select(field => field.Name));
     }
 }

@@ -11,10 +11,8 @@ internal static class SeveralAnswers
     public static TBuilder AnswersOneOf<TBuilder>(this TBuilder endpoint, int status, params Type[] views)
         where TBuilder : IEndpointConventionBuilder => endpoint.AddOpenApiOperationTransformer((operation, context, cancellation) =>
         {
-            operation.Responses![$"{status}"].Content!["application/json"].Schema = new OpenApiSchema
-            {
-                OneOf = [.. views.Select(view => new OpenApiSchemaReference(view.Name, context.Document))],
-            };
+            var schema = new OpenApiSchema { OneOf = [.. views.Select(view => new OpenApiSchemaReference(view.Name, context.Document))] };
+            operation.Responses![$"{status}"].Content!["application/json"] = new OpenApiMediaType { Schema = schema };
             return Task.CompletedTask;
         });
 }

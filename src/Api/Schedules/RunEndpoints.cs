@@ -137,7 +137,7 @@ internal static class RunEndpoints
             {
                 Packages = [.. packages.Concat(unversioned).Select(item => item with { ReleaseNotes = FindNotes(item) })],
                 Removed = findings.Removed,
-                Obstacles = check.AllObstacles.Any() ? [.. check.AllObstacles] : null,
+                Obstacles = check.AllObstacles.Count > 0 ? [.. check.AllObstacles] : null,
             };
 
             string? FindNotes(PlannedPackage item) =>

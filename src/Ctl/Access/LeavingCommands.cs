@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net.Http.Json;
 using NannyOrleans.Contracts.Leaving;
 using NannyOrleans.Ctl.Completion;
 using NannyOrleans.Domain.Agents;

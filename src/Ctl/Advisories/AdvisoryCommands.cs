@@ -150,7 +150,7 @@ internal static class AdvisoryCommands
             if (name is not null && name != said)
             {
                 said = name;
-                await Console.Error.WriteLineAsync(Safe.Line($"Downloading {name}…"));
+                Console.Error.WriteLine(Safe.Line($"Downloading {name}…"));
             }
 
             await Task.Delay(TimeSpan.FromSeconds(1), TimeProvider.System, cancellation);

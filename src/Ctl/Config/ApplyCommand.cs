@@ -116,7 +116,7 @@ internal static class ApplyCommand
                 }
 
                 left = applied.Changes.Count;
-                await Console.Error.WriteLineAsync($"{done} of {shown.Changes.Count} changes are stored.");
+                Console.Error.WriteLine($"{done} of {shown.Changes.Count} changes are stored.");
             }
         }
         catch (CtlFailure failure) when (done > 0 || failure.IsAway)

@@ -26,7 +26,7 @@ internal static class HoldCommands
             if (hold.Value.OfRollback && Names(hold).Contains(ReleaseStep.Item) && names.TryGetValue(hold.Value.AgentId, out var name))
             {
                 await TakeOut(server, hold, [ReleaseStep.Item], cancellation);
-                await Console.Error.WriteLineAsync(Safe.Line($"{ReleaseStep.Item} released on {name}."));
+                Console.Error.WriteLine(Safe.Line($"{ReleaseStep.Item} released on {name}."));
             }
         }
     }

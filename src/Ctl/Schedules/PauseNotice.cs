@@ -37,7 +37,7 @@ internal static class PauseNotice
         }
         else
         {
-            await Console.Error.WriteLineAsync(Safe.Line(text));
+            Console.Error.WriteLine(Safe.Line(text));
         }
     }
 }

@@ -1,4 +1,3 @@
-using MailKit;
 using MailKit.Net.Smtp;
 using MailKit.Security;
 using NannyOrleans.Domain.Notifications;
@@ -20,7 +19,7 @@ internal static class MailAnswers
                 Failed(SendFailure.Temporary, failure.Message),
             AuthenticationException =>
                 Failed(SendFailure.Misconfigured, $"The sign-in was refused: {failure.Message.TrimEnd('.')}. {CheckSignIn}"),
-            ServiceNotAuthenticatedException =>
+            MailKit.ServiceNotAuthenticatedException =>
                 Failed(SendFailure.Misconfigured, $"The mail server wants a sign-in or TLS: {failure.Message.TrimEnd('.')}. {CheckSignIn}"),
             NotSupportedException => Failed(
                 SendFailure.Misconfigured,

@@ -49,7 +49,7 @@ internal static class Mails
         var (security, port) = WayOf(target);
 
         // As for HTTPS. With the check, no server of a private authority would be trusted.
-        using var client = new Client
+        using var client = new SmtpClient
         {
             CheckCertificateRevocation = false,
             ServerCertificateValidationCallback = TargetTrust.Of(target).Check,
@@ -80,9 +80,10 @@ internal static class Mails
             await client.AuthenticateAsync(target.User, target.Secret!, limit);
         }
 
-        var answer = await client.SendAsync(mail, limit);
+        var request = new PartialSendRequest(mail);
+        var answer = await client.SendAsync(request, limit);
         await client.DisconnectAsync(quit: true, limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return new(true, $"250 {answer}{client.Refused}");
+        return new(true, $"250 {answer.ResponseText}{request.Refused}");
     }
 
     public static async Task<SendResult> BySendmail(NotificationTarget target, Message message, CancellationToken limit)
@@ -186,23 +187,22 @@ internal static class Mails
     }
 
     // One address that is gone must not silence the others.
-    private sealed class Client : SmtpClient
+    private sealed class PartialSendRequest(MimeMessage mail) : SmtpSendRequest(mail)
     {
         private readonly List<SendFailure> failures = [];
 
         public string Refused { get; private set; } = string.Empty;
 
-        protected override void OnRecipientNotAccepted(MimeMessage message, MailboxAddress mailbox, SmtpResponse response)
+        public override void OnRecipientNotAccepted(MailboxAddress mailbox, SmtpResponse response)
         {
-            Refused += $" {mailbox.Address} was refused: {response.Response}";
-            failures.Add(MailFailures.OfAddress((int)response.StatusCode, response.Response, isRecipient: true));
+            Refused += $" {mailbox.Address} was refused: {response.ResponseText}";
+            failures.Add(MailFailures.OfAddress((int)response.StatusCode, response.ResponseText, isRecipient: true));
             if ((int)response.StatusCode < 500)
             {
-                base.OnRecipientNotAccepted(message, mailbox, response);
+                base.OnRecipientNotAccepted(mailbox, response);
             }
         }
 
-        protected override void OnNoRecipientsAccepted(MimeMessage message) =>
-            throw new RecipientsRefusedException(Refused + CureOf(Refused), failures);
+        public override void OnNoRecipientsAccepted() => throw new RecipientsRefusedException(Refused + CureOf(Refused), failures);
     }
 }

@@ -49,7 +49,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         var answers = await Task.WhenAll(Ctl("status"), Ctl("status", "-o", "json"), Ctl("install", web.Name, "--yes"));
         Assert.Matches(@"(?i)^.*\n(.*scheduled for .*\n)*\S+: [^\n]*quor", answers[0].Said);
         Assert.Contains(WatchOnly.EndLine, answers[0].Said, StringComparison.Ordinal);
-        var withoutQuorum = JsonDocument.Parse(answers[1].Said).RootElement.GetProperty("no_quorum").EnumerateArray();
+        var withoutQuorum = JsonElement.Parse(answers[1].Said).GetProperty("no_quorum").EnumerateArray();
         Assert.Contains(host.ClusterName, withoutQuorum.Select(name => name.GetString()));
         Assert.Equal(1, answers[2].Code);
         Assert.EndsWith($"{host.Node}. To end that, run there: {WatchOnly.EndLine}", answers[2].Said, StringComparison.Ordinal);
@@ -126,7 +126,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
 
         // The same as a program reads it.
         var (code, said) = await Ctl("task", "--machine", Some.GuestId(host, bad), "--limit", "1", "-o", "json");
-        var task = Assert.Single(JsonDocument.Parse(said).RootElement.EnumerateArray());
+        var task = Assert.Single(JsonElement.Parse(said).EnumerateArray());
         Assert.Equal((0, "no-space", "apply"),
             (code, task.GetProperty("failure").GetProperty("code").GetString(), task.GetProperty("mode").GetString()));
     }
@@ -217,15 +217,15 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         Assert.Equal([0, 0, 0, 0, 0, 0, 0, 1], answers.Select(answer => answer.Code));
         var said = answers.Select(answer => answer.Said).ToArray();
         Assert.Equal(Some.GuestId(host, web),
-            Assert.Single(JsonDocument.Parse(said[0]).RootElement.EnumerateArray()).GetProperty("id").GetString());
+            Assert.Single(JsonElement.Parse(said[0]).EnumerateArray()).GetProperty("id").GetString());
         // the cluster's host too, and nobody else's
         Assert.Equal(["machine", host.Node.Value, web.Name], said[1].Split('\n').Select(line => line.Split(',')[0]));
         Assert.Contains(
-            JsonDocument.Parse(said[2]).RootElement.EnumerateArray(), row => row.GetProperty("id").GetString() == host.Id.Value);
+            JsonElement.Parse(said[2]).EnumerateArray(), row => row.GetProperty("id").GetString() == host.Id.Value);
         Assert.Contains($"{person},\"viewer, operator@{host.Cluster}\",false,false", said[3], StringComparison.Ordinal);
         Assert.Contains($"name: {person}", said[4], StringComparison.Ordinal);
         Assert.Contains($",person admin,add-person,{person},", said[5], StringComparison.Ordinal);
-        Assert.True(JsonDocument.Parse(said[6]).RootElement.GetProperty("not_checked").GetInt32() > 0); // this container, for one
+        Assert.True(JsonElement.Parse(said[6]).GetProperty("not_checked").GetInt32() > 0); // this container, for one
     }
 
     [Fact]

@@ -11,6 +11,7 @@ internal sealed class ApiDocument
     private const string Components = "https://nanny.test/components";
     private const string Parts = "https://nanny.test/parts"; // the same with nothing that must be there
 
+    private readonly BuildOptions options = new() { Dialect = Dialect.Draft202012, SchemaRegistry = new() };
     private readonly Dictionary<string, JsonSchema> schemas = [];
     private readonly (string Method, string[] Path, JsonElement Responses)[] operations;
 
@@ -18,15 +19,13 @@ internal sealed class ApiDocument
     {
         var document = JsonElement.Parse(json.Replace("#/components/schemas/", $"{Components}#/$defs/", StringComparison.Ordinal));
         var components = JsonObject.Create(document.GetProperty("components").GetProperty("schemas"))!;
-        SchemaRegistry.Global.Register(JsonSchema.FromText($$"""{"$id":"{{Components}}","$defs":{{components.ToJsonString()}}}"""));
+        Register(Components, components.ToJsonString());
         foreach (var (_, schema) in components)
         {
             schema!.AsObject().Remove("required");
         }
 
-        SchemaRegistry.Global.Register(
-            JsonSchema.FromText(
-                $$"""{"$id":"{{Parts}}","$defs":{{components.ToJsonString().Replace(Components, Parts, StringComparison.Ordinal)}}}"""));
+        Register(Parts, components.ToJsonString().Replace(Components, Parts, StringComparison.Ordinal));
         operations =
         [
             .. from path in document.GetProperty("paths").EnumerateObject()
@@ -65,15 +64,18 @@ internal sealed class ApiDocument
                 address.Query.Contains("fields=", StringComparison.Ordinal) ? Parts : Components, StringComparison.Ordinal), answer.Body);
     }
 
+    private void Register(string id, string definitions) =>
+        options.SchemaRegistry.Register(JsonSchema.FromText($$"""{"$id":"{{id}}","$defs":{{definitions}}}""", options));
+
     private string? Wrong(string schema, string body)
     {
         lock (schemas) // the library finds out what a reference means with the first use
         {
-            var known = schemas.TryGetValue(schema, out var found) ? found : schemas[schema] = JsonSchema.FromText(schema);
-            var result = known.Evaluate(JsonNode.Parse(body), new() { OutputFormat = OutputFormat.List });
+            var known = schemas.TryGetValue(schema, out var found) ? found : schemas[schema] = JsonSchema.FromText(schema, options);
+            var result = known.Evaluate(JsonElement.Parse(body), new() { OutputFormat = OutputFormat.List });
             return result.IsValid
                 ? null
-                : string.Join('\n', result.Details.Where(one => one.HasErrors)
+                : string.Join('\n', result.Details!.Prepend(result).Where(one => one.Errors is not null)
                     .Select(one => $"{one.InstanceLocation}: {string.Join(' ', one.Errors!.Values)}").Take(10));
         }
     }

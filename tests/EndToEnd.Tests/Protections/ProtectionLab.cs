@@ -286,6 +286,3 @@ public sealed class ProtectionLab : IAsyncLifetime
         directory.Dispose();
     }
 }
-
-[CollectionDefinition(nameof(ProtectionLab))]
-public sealed class ProtectionLabUsers : ICollectionFixture<ProtectionLab>;

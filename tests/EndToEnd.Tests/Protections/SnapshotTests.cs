@@ -89,9 +89,10 @@ public sealed class SnapshotTests(ProtectionLab lab)
         foreach (var id in ids)
         {
             var ending = lab.Ends(Task.FromResult(id), null);
-            while (await Task.WhenAny(ending, Task.Delay(100)) != ending)
+            while (!ending.IsCompleted)
             {
                 most = Math.Max(most, guests.Where(HasSnapshot).ToArray().Count(HasSnapshot));
+                await Task.Delay(100);
             }
 
             await ending;

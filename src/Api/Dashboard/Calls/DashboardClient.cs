@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.Authorization;
 using Microsoft.AspNetCore.Components.Endpoints;
@@ -10,6 +11,7 @@ using NannyOrleans.Domain.Access;
 namespace NannyOrleans.Api.Dashboard.Calls;
 
 /// <summary>A page's client. What was read to draw a page the first time, before it is connected, is not read once more when it is: it comes along with the page.</summary>
+[SuppressMessage("Usage", "BL0013", Justification = "Each call asks for the current user, so nothing can go stale.")]
 internal sealed class DashboardClient : IDashboardClient, IDisposable
 {
     private readonly ApiPipeline api;

@@ -290,13 +290,28 @@ public partial class Overview : IDisposable
             return Http?.Request.Cookies[HiddenCookie] is "hidden";
         }
 
-        var cookies = await Browser.GetValueAsync<string>("document.cookie");
-        return cookies.Split("; ").Contains($"{HiddenCookie}=hidden");
+        try
+        {
+            var cookies = await Browser.GetValueAsync<string>("document.cookie");
+            return cookies.Split("; ").Contains($"{HiddenCookie}=hidden");
+        }
+        catch (Exception failure) when (BrowserCalls.IsFailedCall(failure))
+        {
+            return false;
+        }
     }
 
     private async Task Hide()
     {
-        await Browser.SetValueAsync("document.cookie", $"{HiddenCookie}=hidden; path=/; max-age=31536000; samesite=strict");
+        try
+        {
+            await Browser.SetValueAsync("document.cookie", $"{HiddenCookie}=hidden; path=/; max-age=31536000; samesite=strict");
+        }
+        catch (Exception failure) when (BrowserCalls.IsFailedCall(failure))
+        {
+            // Without the cookie, the checklist comes back with the next page.
+        }
+
         IsChecklistHidden = true;
         if (AskedStart is not null)
         {
