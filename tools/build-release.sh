@@ -26,12 +26,12 @@ if [[ ! -d $built/Ctl ]]; then
     trap 'rm -rf "$work"; end_compiler' EXIT
     git archive "$commit" | tar -x -C "$work"
 
-    # A release asks for the SDK of its day. Today's builds it too, and it brings along the runtime that it was written for.
+    # Build with the current SDK, self-contained, so that the release runs on the runtime that it was written for.
     cp global.json "$work"
     for project in Api Agent Ctl; do
         # The compiler outlives a build, so it must not get the lock.
         (cd "$work" && compile build "src/$project" "${checked[@]}" --use-current-runtime --self-contained --output "built/$project" \
-            -nodeReuse:false >&2 9>&-)
+            -p:PublishAot=false -nodeReuse:false >&2 9>&-)
     done
 
     rm "$work"/built/Api/*.staticwebassets.runtime.json # it names the sources, which are about to go; no test needs these styles

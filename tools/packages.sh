@@ -11,7 +11,7 @@ licences_command() {
     say "docs/development/dependencies.md has $(grep -c '^| [A-Za-z]' docs/development/dependencies.md) lines"
 }
 
-free_licences='MIT|Apache-2[.]0|BSD-2-Clause|BSD-3-Clause|PostgreSQL|OFL-1[.]1'
+free_licences='MIT|Apache-2[.]0|BSD-2-Clause|BSD-3-Clause|PostgreSQL|OFL-1[.]1|public domain'
 
 # Used and not given away: one that asks something of who passes it on asks nothing of us. axe-core, which looks for barriers, has it.
 test_licences="$free_licences|MPL-2[.]0"
@@ -66,13 +66,14 @@ package_table() {
 
 packages_folder() { jq -r '.packageFolders | keys[0]' src/Api/obj/project.assets.json; }
 
-# licence_of NUSPEC: what the package says of itself; of a licence in a file of its own, the MIT licence by its words.
+# licence_of NUSPEC: what the package says of itself; of a licence in a file of its own, the MIT licence and SQLite's by their words.
 licence_of() {
     local said file
     said=$(sed -n 's/.*<license type="expression">\([^<]*\)<.*/\1/p' "$1" 2>/dev/null)
     if [[ -z $said ]]; then
         file=$(sed -n 's/.*<license type="file">\([^<]*\)<.*/\1/p' "$1" 2>/dev/null)
         if [[ -n $file ]] && tr -s '[:space:]' ' ' <"$(dirname "$1")/$file" 2>/dev/null | grep -q 'Permission is hereby granted, free of charge.*THE SOFTWARE IS PROVIDED "AS IS"'; then said=MIT; fi
+        if [[ -n $file ]] && grep -q '^SQLite is Public Domain' "$(dirname "$1")/$file" 2>/dev/null; then said='public domain'; fi
     fi
     echo "${said:-not said}"
 }

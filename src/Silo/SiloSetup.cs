@@ -187,7 +187,8 @@ public static class SiloSetup
 
         var database = PostgresDatabase.Open(options);
         services.AddSingleton(database);
-        services.AddPooledDbContextFactory<PostgresHistoryDb>(history => history.UseNpgsql(database).SkipModelCheck());
+        services.AddPooledDbContextFactory<PostgresHistoryDb>(
+            history => history.UseNpgsql(database, PostgresVersion.SupportOldest).SkipModelCheck());
         services.AddSingleton<IDbContextFactory<HistoryDb>, PostgresHistoryFactory>();
         services.AddHostedService<DatabaseAwaited>();
         services.AddHostedService<HistoryMigration>();

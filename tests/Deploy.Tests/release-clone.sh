@@ -66,7 +66,7 @@ make_clone() {
 
 case ${0##*/},${1:-} in
     release-clone.sh,*) make_clone "$1" ;;
-    dotnet,--list-sdks) echo 10.0.100 ;;
+    dotnet,--list-sdks) echo 11.0.100 ;;
     dotnet,run) echo 'echo updated' >"${*: -1}/update.sh" ;;
     dotnet,publish) publish "$@" ;;
     dpkg-query,*) printf installed ;;

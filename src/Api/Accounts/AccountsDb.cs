@@ -3,6 +3,8 @@ using Microsoft.AspNetCore.Identity.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Design;
 using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
+using NannyOrleans.Silo.Storage;
+using Npgsql.EntityFrameworkCore.PostgreSQL.Infrastructure;
 
 namespace NannyOrleans.Api.Accounts;
 
@@ -66,8 +68,8 @@ internal sealed class Seconds() : ValueConverter<DateTimeOffset, long>(time => t
 /// <summary>The accounts on PostgreSQL: the same tables with migrations of their own, which are counted apart from the history's in the same database.</summary>
 internal sealed class PostgresAccountsDb(DbContextOptions<PostgresAccountsDb> options) : AccountsDb(options)
 {
-    /// <summary>The table of the migrations that were applied.</summary>
-    public const string Migrations = "accounts_migrations";
+    public static void Configure(NpgsqlDbContextOptionsBuilder options) =>
+        PostgresVersion.SupportOldest(options.MigrationsHistoryTable("accounts_migrations"));
 }
 
 /// <summary>Lets `dotnet ef migrations add` make the context without starting a server.</summary>
@@ -81,5 +83,5 @@ internal sealed class AccountsDbAtDesignTime : IDesignTimeDbContextFactory<Accou
 internal sealed class PostgresAccountsDbAtDesignTime : IDesignTimeDbContextFactory<PostgresAccountsDb>
 {
     public PostgresAccountsDb CreateDbContext(string[] args) => new(
-        new DbContextOptionsBuilder<PostgresAccountsDb>().UseNpgsql("Host=design", postgres => postgres.MigrationsHistoryTable(PostgresAccountsDb.Migrations)).UseOpenIddict().Options);
+        new DbContextOptionsBuilder<PostgresAccountsDb>().UseNpgsql("Host=design", PostgresAccountsDb.Configure).UseOpenIddict().Options);
 }

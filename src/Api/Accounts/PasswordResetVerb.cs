@@ -118,7 +118,8 @@ internal static class PasswordResetVerb
     {
         if (postgres is not null)
         {
-            return new PostgresAccountsDb(new DbContextOptionsBuilder<PostgresAccountsDb>().UseNpgsql(postgres).Options);
+            return new PostgresAccountsDb(
+                new DbContextOptionsBuilder<PostgresAccountsDb>().UseNpgsql(postgres, PostgresAccountsDb.Configure).Options);
         }
 
         var file = options.PathOf("accounts.db");

@@ -39,7 +39,7 @@ internal static class PostgresMoveVerb
     {
         var onSqlite = new DbContextOptionsBuilder<AccountsDb>().UseSqlite(SqliteFiles.Existing(options.PathOf("accounts.db")));
         var onPostgres = new DbContextOptionsBuilder<PostgresAccountsDb>()
-            .UseNpgsql(database, postgres => postgres.MigrationsHistoryTable(PostgresAccountsDb.Migrations));
+            .UseNpgsql(database, PostgresAccountsDb.Configure);
         onSqlite.UseOpenIddict().SkipModelCheck();
         onPostgres.UseOpenIddict().SkipModelCheck();
         await using var source = new AccountsDb(onSqlite.Options);

@@ -43,6 +43,7 @@ internal static class TokenFamilies
         if (context.Principal is { } token && token.HasTokenType(TokenTypeIdentifiers.RefreshToken) && token.HasClaim(AgentClaims.Node))
         {
             token.SetTokenId(null).SetExpirationDate(null);
+            context.TokenId = null;
         }
 
         return ValueTask.CompletedTask;

@@ -52,7 +52,7 @@ internal static class TokenSetup
         {
             var database = services.AddPostgres(data);
             services.AddDbContext<AccountsDb, PostgresAccountsDb>(accounts =>
-                accounts.UseNpgsql(database, postgres => postgres.MigrationsHistoryTable(PostgresAccountsDb.Migrations))
+                accounts.UseNpgsql(database, PostgresAccountsDb.Configure)
                     .UseOpenIddict().SkipModelCheck());
             services.AddDatabaseCheck<AccountsDb>(Accounts, isShared: true, (provider, _) => Task.FromResult<AccountsDb>(new PostgresAccountsDb(provider.GetRequiredService<DbContextOptions<PostgresAccountsDb>>())));
         }

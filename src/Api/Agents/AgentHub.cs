@@ -16,6 +16,7 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Api.Agents;
 
 /// <summary>Where host agents connect. The token says who is calling; nothing in a message does.</summary>
+/// <remarks>Each method names the policy too, because SignalR would otherwise apply the fallback policy, which is for administrators.</remarks>
 [Authorize(Policies.Agent)]
 internal sealed partial class AgentHub(IGrainFactory grains, AgentConnections connections, Refusals refusals, ILogger<AgentHub> logger) : Hub
 {
@@ -40,6 +41,7 @@ internal sealed partial class AgentHub(IGrainFactory grains, AgentConnections co
     public override Task OnDisconnectedAsync(Exception? exception) => connections.Detach(Context.ConnectionId);
 
     /// <summary>Takes an inventory, or what has changed since the last. Returns once what is news in it is stored.</summary>
+    [Authorize(Policies.Agent)]
     public async Task<InventoryAnswer> ReportInventory(Inventory inventory)
     {
         if (inventory is null)
@@ -60,6 +62,7 @@ internal sealed partial class AgentHub(IGrainFactory grains, AgentConnections co
     }
 
     /// <summary>Takes a sample.</summary>
+    [Authorize(Policies.Agent)]
     public async Task ReportMetrics(NodeMetrics metrics)
     {
         if (metrics is null || !metrics.IsSound())
@@ -72,6 +75,7 @@ internal sealed partial class AgentHub(IGrainFactory grains, AgentConnections co
     }
 
     /// <summary>Takes one job report. Returns once it is stored; until then the agent keeps it and sends it again.</summary>
+    [Authorize(Policies.Agent)]
     public async Task ReportJob(JobReport report)
     {
         if (report is null)
@@ -85,6 +89,7 @@ internal sealed partial class AgentHub(IGrainFactory grains, AgentConnections co
     }
 
     /// <summary>Takes the rollbacks that the agent remembers. Returns once the holds that the server lacked are stored.</summary>
+    [Authorize(Policies.Agent)]
     public async Task ReportRollbacks(RollbackReport report)
     {
         if (report is null || !report.IsSound())
@@ -97,6 +102,7 @@ internal sealed partial class AgentHub(IGrainFactory grains, AgentConnections co
     }
 
     /// <summary>Takes a piece of what a job prints. The operation looks whether it is one of this agent's node.</summary>
+    [Authorize(Policies.Agent)]
     public async Task ReportOutput(JobOutput output)
     {
         if (output is null || output.Offset < 0 || output.Length is < 1 or > JobOutput.MaxLength)

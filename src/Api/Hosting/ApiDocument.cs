@@ -45,6 +45,7 @@ internal static class ApiDocument
         .AddSchemaTransformer<WireSchema>()
         .AddSchemaTransformer(AddCode)
         .AddSchemaTransformer(KeepTimeFormat)
+        .AddSchemaTransformer(KeepComputedFieldsNullable)
         .AddOperationTransformer(AddProblem)
         .AddOperationTransformer(AskForJson)
         .AddOperationTransformer(NamePermission)
@@ -87,6 +88,19 @@ internal static class ApiDocument
         if (context.JsonPropertyInfo?.Name is "window_end")
         {
             schema.Format = "date-time";
+        }
+
+        return Task.CompletedTask;
+    }
+
+    // The released documents call a property without a setter nullable, and generated clients must keep that type.
+    private static Task KeepComputedFieldsNullable(OpenApiSchema schema, OpenApiSchemaTransformerContext context, CancellationToken _)
+    {
+        var property = context.JsonPropertyInfo;
+        var isComputed = property is not null && property.Set is null && property.IsSetNullable;
+        if (isComputed && (schema.Type is JsonSchemaType.String or JsonSchemaType.Array))
+        {
+            schema.Type |= JsonSchemaType.Null;
         }
 
         return Task.CompletedTask;

@@ -1,6 +1,4 @@
 using System.Formats.Tar;
-using System.IO.Compression;
-using System.IO.Hashing;
 
 namespace NannyOrleans.Silo.Advisories;
 
@@ -20,8 +18,8 @@ internal static class ArchivedFiles
         using var tar = new TarReader(input, leaveOpen: true);
         while (true)
         {
-            input.Limit = Math.Min(limit, input.Position + MostHeaderBytes); // TarReader keeps a header in memory, however long it is
-            var entry = FeedRefusedException.WhileUnpacking("tar", () => tar.GetNextEntry());
+            input.Limit = Math.Min(limit, input.Position + MostHeaderBytes); // TarReader keeps all headers of an entry in memory
+            var entry = FeedRefusedException.WhileUnpacking("tar", () => ReadHeader(tar));
             input.Limit = limit;
             if (entry is null)
             {
@@ -63,28 +61,26 @@ internal static class ArchivedFiles
             }
 
             using var packed = FeedRefusedException.WhileUnpacking("zip", entry.Open);
-            using var content = Checked(entry, packed, cancellation);
+            using var content = new FeedInput(
+                (buffer, offset, count) => FeedRefusedException.WhileUnpacking("zip", () => packed.Read(buffer, offset, count)),
+                entry.Length,
+                OneFile,
+                cancellation);
             yield return (entry.FullName, content);
-            content.CopyTo(Stream.Null);
+            content.CopyTo(Stream.Null); // ZipArchive compares the checksum at the end
         }
     }
 
-    /// <summary>ZipArchive compares no checksum, and ends silently where a file's data does.</summary>
-    private static FeedInput Checked(ZipArchiveEntry entry, Stream packed, CancellationToken cancellation)
+    private static TarEntry? ReadHeader(TarReader tar)
     {
-        var checksum = new Crc32();
-        return new FeedInput(Read, entry.Length, OneFile, cancellation);
-
-        int Read(byte[] buffer, int offset, int count)
+        try
         {
-            var read = FeedRefusedException.WhileUnpacking("zip", () => packed.Read(buffer, offset, count));
-            checksum.Append(buffer.AsSpan(offset, read));
-            if (read is 0 && checksum.GetCurrentHashAsUInt32() != entry.Crc32)
-            {
-                throw FeedRefusedException.Damaged("a checksum in the zip file is wrong");
-            }
-
-            return read;
+            return tar.GetNextEntry();
+        }
+        catch (InvalidOperationException)
+        {
+            // That is how TarReader refuses a name or attributes of more than 1 MiB.
+            throw FeedRefusedException.TooLarge("A header in the archive", MostHeaderBytes, "bytes");
         }
     }
 

@@ -35,7 +35,8 @@ public static class AuditCommands
     {
         if (postgres is not null)
         {
-            return new PostgresHistoryDb(new DbContextOptionsBuilder<PostgresHistoryDb>().UseNpgsql(postgres).Options);
+            return new PostgresHistoryDb(
+                new DbContextOptionsBuilder<PostgresHistoryDb>().UseNpgsql(postgres, PostgresVersion.SupportOldest).Options);
         }
 
         var file = $"Data Source={options.PathOf("history.db")};Mode=ReadWrite;Pooling=False";

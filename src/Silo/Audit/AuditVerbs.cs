@@ -100,7 +100,8 @@ public static class AuditVerbs
 
         public HistoryDb CreateDbContext() => postgres is null
             ? new HistoryDb(new DbContextOptionsBuilder<HistoryDb>().UseSqlite($"Data Source={file};Mode=ReadOnly").Options)
-            : new PostgresHistoryDb(new DbContextOptionsBuilder<PostgresHistoryDb>().UseNpgsql(postgres).Options);
+            : new PostgresHistoryDb(
+                new DbContextOptionsBuilder<PostgresHistoryDb>().UseNpgsql(postgres, PostgresVersion.SupportOldest).Options);
 
         public ValueTask DisposeAsync() => postgres?.DisposeAsync() ?? ValueTask.CompletedTask;
     }

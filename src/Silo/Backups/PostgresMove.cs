@@ -88,7 +88,7 @@ public static class PostgresMove
     private static async Task MigrateHistory(SiloOptions options, NpgsqlDataSource database)
     {
         var onSqlite = new DbContextOptionsBuilder<HistoryDb>().UseSqlite(SqliteFiles.Existing(options.PathOf("history.db")));
-        var onPostgres = new DbContextOptionsBuilder<PostgresHistoryDb>().UseNpgsql(database);
+        var onPostgres = new DbContextOptionsBuilder<PostgresHistoryDb>().UseNpgsql(database, PostgresVersion.SupportOldest);
         onSqlite.SkipModelCheck();
         onPostgres.SkipModelCheck();
         await using var source = new HistoryDb(onSqlite.Options);

@@ -11,6 +11,11 @@ namespace NannyOrleans.Silo.Notifications;
 /// <summary>Sends a message as email: plain text, and also HTML if it has a report.</summary>
 internal static class Mails
 {
+    /// <summary>Accepts a local user such as <c>root</c> as an address, which is what sendmail on a node usually gets.</summary>
+#pragma warning disable CS0618 // Without it, MimeKit would drop root from the recipients of stored targets.
+    public static readonly ParserOptions AddressSyntax = new() { AllowAddressesWithoutDomain = true };
+#pragma warning restore CS0618
+
     public static Uri? ServerOf(string text)
     {
         if (Uri.TryCreate($"smtp://{text}", UriKind.Absolute, out var server)
@@ -24,7 +29,10 @@ internal static class Mails
 
     // Given the whole list, the parser takes the root of "root, Ann <ann@example.org>" for a part of her name.
     public static MailboxAddress[] Recipients(string text) =>
-        [.. PastedMail.Split(text).SelectMany(recipient => InternetAddressList.TryParse(recipient, out var all) ? all.Mailboxes : [])];
+    [
+        .. PastedMail.Split(text)
+            .SelectMany(recipient => InternetAddressList.TryParse(AddressSyntax, recipient, out var all) ? all.Mailboxes : []),
+    ];
 
     /// <summary>How a target's mail is encrypted, and to which port it goes.</summary>
     public static (SecureSocketOptions Security, int Port) WayOf(NotificationTarget target)
@@ -166,7 +174,7 @@ internal static class Mails
         }
         else
         {
-            mail.From.Add(MailboxAddress.Parse(target.From));
+            mail.From.Add(MailboxAddress.Parse(AddressSyntax, target.From));
         }
 
         mail.To.AddRange(to);

@@ -209,7 +209,7 @@ internal static class TargetFields
             return new("helo", "It must be a full name, such as nanny.example.org, or an IP address.");
         }
 
-        if (target.From is not null && !MailboxAddress.TryParse(target.From, out _))
+        if (target.From is not null && !MailboxAddress.TryParse(Mails.AddressSyntax, target.From, out _))
         {
             return new("from", "It must be an email address.");
         }
@@ -221,7 +221,7 @@ internal static class TargetFields
     private static bool AreRecipients(string text)
     {
         var each = PastedMail.Split(text);
-        var addresses = each.Select(recipient => MailboxAddress.TryParse(recipient, out var mailbox) ? mailbox.Address : null);
+        var addresses = each.Select(recipient => MailboxAddress.TryParse(Mails.AddressSyntax, recipient, out var mailbox) ? mailbox.Address : null);
         return each.Count > 0 && addresses.SequenceEqual(Mails.Recipients(text).Select(mailbox => mailbox.Address));
     }
 

@@ -91,6 +91,7 @@ public sealed class PastedTargetTests
     [InlineData("sendmail", "to=\"Doe; Ann\" <a@b.c>; J\u00f6rg M. <d@e.f>", "to=\"Doe; Ann\" <a@b.c>, J\u00f6rg M. <d@e.f>")]
     [InlineData("sendmail", "to=Doe, Ann <a@b.c>; van Dijk, Jan <d@e.f>", "to=\"Doe, Ann\" <a@b.c>, \"van Dijk, Jan\" <d@e.f>")]
     [InlineData("sendmail", "to=root, Ann <a@b.c>", "to=root, Ann <a@b.c>")]
+    [InlineData("sendmail", "to=root|from=root", "to=root|from=root")]
     [InlineData("sendmail", "to=a@b.c <a@b.c>, d@e.f (Dan, at home)", "to=a@b.c <a@b.c>, d@e.f (Dan, at home)")]
     public void A_pasted_value_is_understood(string kind, string pasted, string stored)
     {
