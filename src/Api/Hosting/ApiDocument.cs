@@ -1,4 +1,7 @@
+using System.ComponentModel;
+using System.Reflection;
 using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Mvc.Infrastructure;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 using NannyOrleans.Api.Accounts;
@@ -46,6 +49,8 @@ internal static class ApiDocument
         .AddSchemaTransformer(AddCode)
         .AddSchemaTransformer(KeepTimeFormat)
         .AddSchemaTransformer(KeepComputedFieldsNullable)
+        .AddOperationTransformer(DescribeParameters)
+        .AddOperationTransformer(DropUntypedAnswers)
         .AddOperationTransformer(AddProblem)
         .AddOperationTransformer(AskForJson)
         .AddOperationTransformer(NamePermission)
@@ -101,6 +106,37 @@ internal static class ApiDocument
         if (isComputed && (schema.Type is JsonSchemaType.String or JsonSchemaType.Array))
         {
             schema.Type |= JsonSchemaType.Null;
+        }
+
+        return Task.CompletedTask;
+    }
+
+    // ASP.NET Core prefers a property's XML comment, which is written for us. Its Description is written for the API's users.
+    private static Task DescribeParameters(OpenApiOperation operation, OpenApiOperationTransformerContext context, CancellationToken _)
+    {
+        foreach (var declared in context.Description.ParameterDescriptions)
+        {
+            var source = (declared.ParameterDescriptor as IParameterInfoParameterDescriptor)?.ParameterInfo;
+            if (source?.Member is PropertyInfo property && property.GetCustomAttribute<DescriptionAttribute>() is { } attribute)
+            {
+                operation.Parameters?.FirstOrDefault(parameter => parameter.Name == declared.Name)?.Description = attribute.Description;
+            }
+        }
+
+        return Task.CompletedTask;
+    }
+
+    // An endpoint that returns an object names its type with Produces. ASP.NET Core lists both, so a client would lose that type.
+    private static Task DropUntypedAnswers(OpenApiOperation operation, OpenApiOperationTransformerContext context, CancellationToken _)
+    {
+        var contents = operation.Responses!.Values.SelectMany(response => response.Content?.Values ?? []);
+        foreach (var content in contents.OfType<OpenApiMediaType>())
+        {
+            var typed = content.Schema?.AnyOf?.Where(schema => schema is OpenApiSchemaReference || schema.Type is not null).ToArray();
+            if (content.Schema is not OpenApiSchemaReference && typed?.Length == 1)
+            {
+                content.Schema = typed[0];
+            }
         }
 
         return Task.CompletedTask;

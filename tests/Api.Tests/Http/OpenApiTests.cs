@@ -23,6 +23,15 @@ public sealed class OpenApiTests(SharedServer shared)
                 fields.EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    public void An_endpoint_that_returns_an_object_has_only_its_declared_type()
+    {
+        var operation = shared.Document.Json.GetProperty("paths").GetProperty("/api/agents/{id}").GetProperty("get");
+        var content = operation.GetProperty("responses").GetProperty("200").GetProperty("content").GetProperty("application/json");
+
+        Assert.Equal("#/components/schemas/AgentRow", content.GetProperty("schema").GetProperty("$ref").GetString());
+    }
+
     // A service that only a silo registers would be read from the request's body, and its route would refuse every call.
     [Fact]
     public async Task An_api_without_its_own_silo_takes_the_same_requests()
