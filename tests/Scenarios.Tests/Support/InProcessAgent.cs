@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using NannyOrleans.Domain;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Clusters;
@@ -15,6 +16,9 @@ namespace NannyOrleans.Scenarios.Tests.Support;
 internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHost host) : IAgentSession
 {
     private readonly AgentId id = AgentId.Parse(Ulid.NewUlid().ToString());
+
+    // The server sends a job again if a renewal overtakes its acknowledgement. Like a real agent, this one runs it only once.
+    private readonly ConcurrentDictionary<JobId, Lazy<Task<JobReport>>> journal = [];
     private DateTimeOffset? askedAt;
     private SessionTicket ticket = null!;
     private IAgentSession reference = null!;
@@ -109,7 +113,7 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
     private async Task Answer(Job job)
     {
         await fleet.Start(() => Report(new(job.Id, JobOutcome.Running, null)));
-        var end = await (Instead?.Invoke(job) ?? host.Do(job));
+        var end = await journal.GetOrAdd(job.Id, _ => new(() => Instead?.Invoke(job) ?? host.Do(job))).Value;
         await fleet.Start(() => Report(end));
     }
 
