@@ -410,7 +410,7 @@ internal sealed partial class HubSession(
         e is HubException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested);
 
     private static string Reason(Exception e) =>
-        ServerTrust.Refusal(e) ?? (e.InnerException is { } inner ? $"{e.Message}: {inner.Message}" : e.Message);
+        ServerTrust.Refusal(e) ?? (e.InnerException is null ? e.Message : $"{e.Message}: {e.GetBaseException().Message}");
 
     private const int MostAsked = 100; // any of them is a whole report of the latest state
     private const int LargeReport = 256 * 1024;

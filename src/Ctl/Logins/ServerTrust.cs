@@ -26,7 +26,7 @@ internal static class ServerTrust
     };
 
     /// <summary>What to tell a person of a request that got no answer.</summary>
-    public static CtlFailure Failure(Uri server, Exception failure) => failure.InnerException is UntrustedServerException untrusted
+    public static CtlFailure Failure(Uri server, Exception failure) => failure.GetBaseException() is UntrustedServerException untrusted
         ? new(untrusted.Message, failure)
         : new($"{server} does not answer: {failure.Message}", failure) { IsAway = true };
 

@@ -32,7 +32,8 @@ public static class ConnectionProblem
             return NoAnswer(server);
         }
 
-        if (Find<AuthenticationException>(failure) is { } handshake)
+        // The innermost one names what is wrong with a certificate.
+        if (Causes(failure).OfType<AuthenticationException>().LastOrDefault() is { } handshake)
         {
             return OfHandshake(handshake, host, server);
         }
