@@ -1,4 +1,6 @@
 using System.Formats.Tar;
+using System.IO.Compression;
+using System.IO.Hashing;
 
 namespace NannyOrleans.Silo.Advisories;
 
@@ -61,13 +63,28 @@ internal static class ArchivedFiles
             }
 
             using var packed = FeedRefusedException.WhileUnpacking("zip", entry.Open);
-            using var content = new FeedInput(
-                (buffer, offset, count) => FeedRefusedException.WhileUnpacking("zip", () => packed.Read(buffer, offset, count)),
-                entry.Length,
-                OneFile,
-                cancellation);
+            using var content = Checked(entry, packed, cancellation);
             yield return (entry.FullName, content);
-            content.CopyTo(Stream.Null); // ZipArchive compares the checksum at the end
+            content.CopyTo(Stream.Null);
+        }
+    }
+
+    /// <summary>ZipArchive misses some damage, so we compare the checksum of what we have really read.</summary>
+    private static FeedInput Checked(ZipArchiveEntry entry, Stream packed, CancellationToken cancellation)
+    {
+        var checksum = new Crc32();
+        return new FeedInput(Read, entry.Length, OneFile, cancellation);
+
+        int Read(byte[] buffer, int offset, int count)
+        {
+            var read = FeedRefusedException.WhileUnpacking("zip", () => packed.Read(buffer, offset, count));
+            checksum.Append(buffer.AsSpan(offset, read));
+            if (read is 0 && checksum.GetCurrentHashAsUInt32() != entry.Crc32)
+            {
+                throw FeedRefusedException.Damaged("a checksum in the zip file is wrong");
+            }
+
+            return read;
         }
     }
 
