@@ -234,7 +234,7 @@ internal static class CalendarAddress
 
         if (headers.ContentEncoding.Any(encoding => encoding is not "identity"))
         {
-            return "sends its answer with a compression that is not known. It must use gzip, deflate, br or none.";
+            return "sends its answer with a compression that is not known. It must use gzip, deflate, br, zstd or none.";
         }
 
         return $"sends something that is not an .ics file. {UseTheLink}";

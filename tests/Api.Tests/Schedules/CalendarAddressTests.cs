@@ -175,7 +175,7 @@ public sealed class CalendarAddressTests
     [InlineData(200, "{\"error\":\"secret\"}", null, "not an .ics file")]
     [InlineData(200, "", null, "an empty answer")]
     [InlineData(200, Text, "Content-Encoding: gzip", "can't be unpacked")]
-    [InlineData(200, "packed", "Content-Encoding: zstd", "compression that is not known")]
+    [InlineData(200, "packed", "Content-Encoding: compress", "compression that is not known")]
     public async Task Each_answer_without_a_calendar_has_its_own_cause(int status, string body, string? header, string cause) =>
         IsRefused(await Fetch(Answer(status, Encoding.UTF8.GetBytes(body), header ?? "Server: test")), cause);
 
