@@ -28,7 +28,7 @@ case ${1:-} in
         cd "$tools"
         said=$(DOCUMENT=$document OUTPUT=$output/client node_modules/.bin/openapi-ts -f openapi-ts.config.cjs 2>&1) || { echo "$said"; exit 1; }
         # It has no way to say nothing but what is wrong.
-        printf '%s\n' "$said" | sed 's/\x1b\[[0-9;]*m//g' | grep -vE "^$|^@hey-api/openapi-ts v|Generating from 1 input:|^\[Job 1\]   \[1\] |Done! Your output is in " || true
+        printf '%s\n' "$said" | sed 's/\x1b\[[0-9;]*m//g' | grep -vE "^$|^@hey-api/openapi-ts v|Generating from 1 input:|^\[Job 1\] (  \[1\] |~ Generating\.\.\.$|✓ )" || true
         node_modules/.bin/tsc --project "$output"
         ;;
     *) sed -n '2,4s/^# //p' "$0" >&2; exit 2 ;;
