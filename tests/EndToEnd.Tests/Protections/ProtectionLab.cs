@@ -188,7 +188,11 @@ public sealed class ProtectionLab : IAsyncLifetime
         Lab.OnHost("pve1", "qm", "guest", "exec", $"{vmid}", "--", "sh", "-ec", Package, "sh", "2.0", "false");
 
     /// <summary>Makes a harmless update pending, also a second time. A guest without any update gets no snapshot or backup.</summary>
-    internal Task OfferUpdate(int vmid) => Lab.Inside(vmid, "sh", "-ec", Extra);
+    internal Task OfferUpdate(int vmid) => OfferUpdateOf(vmid, "extra");
+
+    /// <summary>The same for the package lab-NAME. A second offer downgrades it, which counts as the owner's undo.</summary>
+    internal Task OfferUpdateOf(int vmid, string name) =>
+        Lab.Inside(vmid, "sh", "-ec", Extra.Replace("extra", name, StringComparison.Ordinal));
 
     internal Task OfferUpdateInVm(int vmid) => Lab.OnHost("pve1", "qm", "guest", "exec", $"{vmid}", "--", "sh", "-ec", Extra);
 

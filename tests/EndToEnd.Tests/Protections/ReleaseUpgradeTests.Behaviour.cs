@@ -92,18 +92,18 @@ public sealed partial class ReleaseUpgradeTests
             "other: ",
         ];
 
-        Assert.Equal(expected, await RunSchedules(lab, guests));
+        Assert.Equal(expected, await RunSchedules(lab, guests, "first"));
 
         // The server is upgraded first, and the agents at any later time.
         await lab.Server.Restart();
         await lab.Server.Knows(hosts: 1, containers: guests.Count);
-        Assert.Equal(expected, await RunSchedules(lab, guests));
+        Assert.Equal(expected, await RunSchedules(lab, guests, "second"));
 
         await lab.Lab.KillAgent("pve1");
         lab.Lab.AgentProgram = null;
         await lab.Lab.StartAgent("pve1").Line("Connected to");
         await lab.Server.Knows(hosts: 1, containers: guests.Count);
-        Assert.Equal(expected, await RunSchedules(lab, guests));
+        Assert.Equal(expected, await RunSchedules(lab, guests, "third"));
     }
 
     /// <summary>Starts the release's server and the agent of pve1. Its guests are off, and protected by snapshots.</summary>
@@ -151,9 +151,9 @@ public sealed partial class ReleaseUpgradeTests
     }
 
     /// <summary>Offers each guest an update, runs both schedules, and tells what has happened to each guest.</summary>
-    private static async Task<List<string>> RunSchedules(ProtectionLab lab, Dictionary<string, int> guests)
+    private static async Task<List<string>> RunSchedules(ProtectionLab lab, Dictionary<string, int> guests, string round)
     {
-        await Task.WhenAll(guests.Values.Select(lab.OfferUpdate));
+        await Task.WhenAll(guests.Values.Select(vmid => lab.OfferUpdateOf(vmid, round)));
         var before = guests.Values.ToDictionary(vmid => vmid, vmid => ProtectionTasks(lab, vmid));
         var all = await RunSchedule(lab, "all");
         var targets = (await RunSchedule(lab, "web"))["targets"]!.AsArray();
@@ -163,7 +163,7 @@ public sealed partial class ReleaseUpgradeTests
         {
             var target = targets.SingleOrDefault(one => $"{one!["name"]}" == $"web-{vmid}");
             List<string?> facts = [(string?)target?["status"], (string?)target?["reason"]?["code"]];
-            if (await lab.Lab.Inside(vmid, "dpkg-query", "-W", "-f", "${Version}", "lab-extra") is "2")
+            if (await lab.Lab.Inside(vmid, "dpkg-query", "-W", "-f", "${Version}", $"lab-{round}") is "2")
             {
                 facts.Add("updated");
             }
