@@ -4,9 +4,9 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -144,7 +144,7 @@ public sealed class BootRepairTests : IAsyncLifetime
     private async Task WaitForRecovery() => await fleet.Until(ReadWatch, watch => watch is null && fix is null, "the recovery");
 
     private async Task<string[]> ListHeld() =>
-        [.. (await fleet.Grains.GetGrain<IHoldsGrain>(0).All()).SelectMany(hold => hold.PackageNames)];
+        [.. (await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All()).SelectMany(hold => hold.PackageNames)];
 
     private string NameSubject(PatchJob repair) => installed.GetValueOrDefault(repair.Revert!.Update, Restart);
 

@@ -6,8 +6,8 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Batches;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -77,7 +77,7 @@ public sealed class DependencyTests
         var alert = Assert.Single(await fleet.OpenAlerts(AlertKind.PatchFailed));
         Assert.Equal(JobCode.UnhealthyAfterRun, alert.Code);
         Assert.EndsWith("app is down. db was changed. Guests that depend on it: proxy.", alert.Text, StringComparison.Ordinal);
-        Assert.Empty(await fleet.Grains.GetGrain<IHoldsGrain>(0).All());
+        Assert.Empty(await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All());
 
         isFixed = true;
         await fleet.OpenAlerts(AlertKind.PatchFailed, 0);

@@ -5,8 +5,8 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Batches;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -76,7 +76,7 @@ public sealed class DownloadScenarioTests : IAsyncLifetime
         await fleet.AddCluster(1, Guest("shop"));
         fleet.Probes = (_, _) => new() { Failed = [new("tcp port 80", "gone")], RolledBack = true };
         await fleet.End(await fleet.Install("shop"));
-        var holds = fleet.Grains.GetGrain<IHoldsGrain>(0);
+        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
         Assert.Single(await holds.All());
         fleet.Publish("openssl");
         const string Fixed = """

@@ -2,8 +2,8 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Protections;
@@ -149,7 +149,7 @@ public sealed class GuestIdentityTests : IAsyncLifetime
     [Fact]
     public async Task A_reset_that_is_interrupted_still_records_that_the_guest_had_settings()
     {
-        var holds = fleet.Grains.GetGrain<IHoldsGrain>(0);
+        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
         await holds.Remove(Assert.Single(await holds.All()).Id);
         fleet.Failing.Method = nameof(holds.DropSettings);
         await Assert.ThrowsAsync<TimeoutException>(() => Create(WithMac(test, 2) with { Name = "scratch" }));
@@ -188,7 +188,7 @@ public sealed class GuestIdentityTests : IAsyncLifetime
     {
         var guest = WithMac(Guest("later"), 2);
         await Groups.Protect(GuestIds.Of(cluster, guest.Type, guest.Vmid), new() { Method = ProtectionMethod.None });
-        var holds = fleet.Grains.GetGrain<IHoldsGrain>(0);
+        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
         var holdId = ExceptionId.Parse(Ulid.NewUlid().ToString());
         await holds.Add((await holds.All())[0] with { Id = holdId, Target = new(cluster, guest.Vmid, null) });
         await Report();

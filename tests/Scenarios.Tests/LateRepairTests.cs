@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
@@ -62,7 +62,7 @@ public sealed class LateRepairTests : IAsyncLifetime
     }
 
     private async Task<string> ListHeld() =>
-        string.Join(' ', (await fleet.Grains.GetGrain<IHoldsGrain>(0).All()).SelectMany(hold => hold.PackageNames));
+        string.Join(' ', (await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All()).SelectMany(hold => hold.PackageNames));
 
     private async Task<JobReport> Answer(Job job)
     {

@@ -4,6 +4,7 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Guests;
@@ -111,7 +112,7 @@ public sealed class MachineSettingsTests : IAsyncLifetime
         await fleet.ConnectHosts();
         var next = await fleet.Machine("old");
         Assert.Empty((await Groups.All()).Protections);
-        Assert.Empty(await fleet.Grains.GetGrain<IHoldsGrain>(0).All());
+        Assert.Empty(await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All());
         Assert.Empty((await fleet.Grains.Alerting().Get()).Mutes);
         Assert.Empty(await fleet.Grains.GroupsOf(await fleet.Grains.ReadGroups(), next));
         Assert.Equal(["db"], next.Guest!.Tags);

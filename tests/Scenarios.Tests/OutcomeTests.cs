@@ -9,6 +9,7 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Compliance;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
@@ -167,7 +168,7 @@ public sealed class OutcomeTests : IAsyncLifetime
         await Later(TimeSpan.FromDays(2));
         Assert.Equal(RunPlans.NotTestedYet, await Ring(production));
 
-        var holds = fleet.Grains.GetGrain<Grains.PackageHolds.IHoldsGrain>(0);
+        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
         await holds.Remove(Assert.Single(await holds.All()).Id);
         await fleet.RunNow(test);
         await Later(TimeSpan.FromDays(2));

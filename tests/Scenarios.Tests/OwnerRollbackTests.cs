@@ -2,8 +2,8 @@ using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Compliance;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Scenarios.Tests;
@@ -16,7 +16,7 @@ public sealed class OwnerRollbackTests : IAsyncLifetime
 
     private PlayedHost Host => fleet.Agents[0].Host;
 
-    private IHoldsGrain Holds => fleet.Grains.GetGrain<IHoldsGrain>(0);
+    private IPackageExceptionsGrain Holds => fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
 
     public async ValueTask InitializeAsync()
     {

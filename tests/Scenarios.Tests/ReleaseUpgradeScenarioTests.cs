@@ -3,8 +3,8 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Grains.Updates;
@@ -69,7 +69,7 @@ public sealed class ReleaseUpgradeScenarioTests : IAsyncLifetime
         await fleet.Pass(TimeSpan.FromSeconds(10));
         var alerts = await fleet.OpenAlerts("patch-failed", 2);
         Assert.EndsWith("The release upgrade is held.", Assert.Single(alerts, alert => alert.Code is JobCode.RolledBack).Text);
-        var holds = fleet.Grains.GetGrain<IHoldsGrain>(0);
+        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
         var hold = Assert.Single(await holds.All());
         Assert.Equal(["release:debian"], hold.PackageNames);
         Assert.Empty((await Do(Plan)).Findings!.Packages);

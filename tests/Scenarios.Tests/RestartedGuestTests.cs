@@ -2,9 +2,9 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Campaigns;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Health.Checks;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -106,7 +106,7 @@ public sealed class RestartedGuestTests : IAsyncLifetime
         var node = OperationTarget.Of(await fleet.Machine("pve1")).Value!;
         await fleet.Grains.Queue(node.Reboot(report.Id, null, 900, 0, "admin", fleet.Now));
 
-        var holds = await fleet.Until(fleet.Grains.GetGrain<IHoldsGrain>(0).All, all => all.Count > 0, "the hold");
+        var holds = await fleet.Until(fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All, all => all.Count > 0, "the hold");
         Assert.Equal(("proxmox-kernel-7.0", true), (holds.Single().PackageNames.Single(), holds.Single().IsClusterWide));
         Assert.Contains(Detail, Assert.Single(await fleet.OpenAlerts("task-failed")).Text, StringComparison.Ordinal);
     }
@@ -118,7 +118,7 @@ public sealed class RestartedGuestTests : IAsyncLifetime
         Assert.Equal(["before", "before", "restart", "after", "after"], trace);
         Assert.True(FollowUpProbes.WatchOf(await fleet.Machine("web"))!.IsOfRestart);
         Assert.Null(FollowUpProbes.WatchOf(await fleet.Machine("db")));
-        Assert.Empty(await fleet.Grains.GetGrain<IHoldsGrain>(0).All());
+        Assert.Empty(await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All());
     }
 
     private Task<JobReport>? Play(Job job)

@@ -6,9 +6,9 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Targets;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
@@ -101,7 +101,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         fleet.Probes = (_, _) => new() { Before = [], Failed = down, StillFailing = down, InDoubt = true };
         Assert.Equal("service-failed", (await Done("a", Restarting)).Failure?.Code);
         Assert.True(fleet.Done.First().Job.Protection is { OnlyRestartedServices: true, Policy.Method: ProtectionMethod.None });
-        Assert.Empty(await fleet.Grains.GetGrain<IHoldsGrain>(0).All());
+        Assert.Empty(await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All());
 
         await Done("a", new(PatchMode.DryRun, [], "admin"));
         Assert.True(FollowUpProbes.WatchOf(await fleet.Machine("a"))?.IsUnhealthy);
@@ -161,7 +161,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         fleet.Probes = (_, _) => new() { Before = [], Failed = Dead };
         Assert.Equal("worse-after-restart", (await Done("b", new PatchOrder(WorkKind.ServiceRestart, "admin"))).Failure?.Code);
         Assert.Contains("shop.service", Assert.Single(await fleet.OpenAlerts("patch-failed")).Text);
-        Assert.Empty(await fleet.Grains.GetGrain<IHoldsGrain>(0).All());
+        Assert.Empty(await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All());
     }
 
     [Fact]

@@ -5,9 +5,9 @@ using NannyOrleans.Domain.Batches;
 using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Grains.Batches;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -101,7 +101,7 @@ public sealed class TopologyTests : IAsyncLifetime
     [Fact]
     public async Task A_cluster_keeps_its_holds_when_forgetting_it_fails_and_the_same_call_finishes()
     {
-        var holds = fleet.Grains.GetGrain<IHoldsGrain>(0);
+        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
         foreach (var step in (string[])["Revoke", "Forget", "DropSettings", "ForgetNode"])
         {
             var cluster = await fleet.AddCluster(2, Guest("web"));

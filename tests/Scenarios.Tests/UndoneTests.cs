@@ -5,10 +5,10 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
@@ -35,7 +35,7 @@ public sealed class UndoneTests : IAsyncLifetime
     private readonly DataDirectory backup = new();
     private InProcessFleet fleet = null!;
 
-    private IHoldsGrain Holds => fleet.Grains.GetGrain<IHoldsGrain>(0);
+    private IPackageExceptionsGrain Holds => fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
 
     public async ValueTask InitializeAsync()
     {

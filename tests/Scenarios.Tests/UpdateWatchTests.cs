@@ -4,9 +4,9 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
@@ -208,7 +208,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         Assert.Contains("A held update is tried again", held.Cure);
         Assert.False(held.IsOutage);
 
-        var holds = fleet.Grains.GetGrain<IHoldsGrain>(0);
+        var holds = fleet.Grains.GetGrain<IPackageExceptionsGrain>(0);
         await holds.Remove(Assert.Single(await holds.All()).Id);
 
         var released = await AlertWhen(alert => alert.Text != held.Text, "the release in the alert");
@@ -311,5 +311,5 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     private async Task<AgentRow> Row() => AgentRow.Of(await fleet.Machine("web"))!;
 
     private async Task<string[]> Held() =>
-        [.. (await fleet.Grains.GetGrain<IHoldsGrain>(0).All()).SelectMany(hold => hold.PackageNames)];
+        [.. (await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All()).SelectMany(hold => hold.PackageNames)];
 }

@@ -9,9 +9,9 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -24,7 +24,7 @@ internal static class HoldReading
     private const int MostPending = 1000;
 
     /// <summary>The grain of all holds.</summary>
-    public static IHoldsGrain Holds(this IGrainFactory grains) => grains.GetGrain<IHoldsGrain>(0);
+    public static IPackageExceptionsGrain Holds(this IGrainFactory grains) => grains.GetGrain<IPackageExceptionsGrain>(0);
 
     /// <summary>Makes a new hold. For a VM with an agent inside, the machine is that agent's.</summary>
     public static ExceptionRecord HoldOn(this PackageExceptionChange asked, Target machine, string id, Requester who, DateTimeOffset now) =>

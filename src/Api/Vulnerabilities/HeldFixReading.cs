@@ -1,9 +1,9 @@
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Vulnerabilities;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Vulnerabilities;
@@ -26,7 +26,7 @@ internal static class HeldFixReading
             return HeldFixes.None;
         }
 
-        var own = await grains.GetGrain<IHoldsGrain>(0).All();
+        var own = await grains.GetGrain<IPackageExceptionsGrain>(0).All();
         var groups = await grains.ReadGroups();
         var holding = groups.All.Where(group => fixable.Any(finding => HeldFixes.Covers(group.HeldPackages, finding))).ToArray();
         var members = await grains.MembersOf([.. holding.Select(group => group.Members)], part);

@@ -5,9 +5,9 @@ using NannyOrleans.Domain.Compliance;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Groups;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Alerts;
@@ -22,7 +22,7 @@ internal static class RosterReading
     {
         var rules = await grains.ReadGroups();
         var settings = await grains.Alerting().Get();
-        var exceptions = await grains.GetGrain<IHoldsGrain>(0).All();
+        var exceptions = await grains.GetGrain<IPackageExceptionsGrain>(0).All();
         var holds = exceptions.ToLookup(hold => hold.Target.Cluster);
         var seen = await grains.SeenClusters(clusterScope);
         var rosters = new List<Roster>();

@@ -8,11 +8,11 @@ using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Recurring;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
@@ -256,7 +256,7 @@ internal sealed partial class WatchGrain(
     {
         var limits = new AlertSettings { Limits = settings.Limits };
         var groups = await GrainFactory.GetGrain<IGroupsGrain>(0).All();
-        var holds = (await GrainFactory.GetGrain<IHoldsGrain>(0).All()).ToLookup(hold => hold.Target.Cluster);
+        var holds = (await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).All()).ToLookup(hold => hold.Target.Cluster);
         var failed = failures.Select(failure => FailedTask.Of(failure, now)).OfType<FailedTask>().OrderByDescending(task => task.At)
             .ToLookup(task => task.Cluster);
         var unended = await campaigns.Select(new(0, int.MaxValue) { Ended = false });

@@ -3,9 +3,9 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Alerts;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.History;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 
@@ -19,7 +19,7 @@ internal sealed class GuestSettingsFollower(ClusterId cluster, IGrainFactory gra
 {
     private IGroupsGrain Groups => grains.GetGrain<IGroupsGrain>(0);
 
-    private IHoldsGrain Holds => grains.GetGrain<IHoldsGrain>(0);
+    private IPackageExceptionsGrain Holds => grains.GetGrain<IPackageExceptionsGrain>(0);
 
     /// <summary>Lists the replacements whose previous guest has settings of its own.</summary>
     public async Task<GuestReplacement[]> ListWithSettings(IReadOnlyList<GuestReplacement> replacements)

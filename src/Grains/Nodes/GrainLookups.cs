@@ -1,8 +1,8 @@
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Guests;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Nodes;
@@ -17,5 +17,5 @@ internal static class GrainLookups
     public static IGuestGrain GetGuest(this IGrainFactory grains, ClusterId cluster, Vmid vmid) =>
         grains.GetGrain<IGuestGrain>(new GuestKey(cluster, vmid).ToString());
 
-    public static IHoldsGrain GetHolds(this IGrainFactory grains) => grains.GetGrain<IHoldsGrain>(0);
+    public static IPackageExceptionsGrain GetHolds(this IGrainFactory grains) => grains.GetGrain<IPackageExceptionsGrain>(0);
 }

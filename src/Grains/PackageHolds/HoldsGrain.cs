@@ -8,6 +8,7 @@ using NannyOrleans.Domain.UpdateSourceKinds;
 using NannyOrleans.Domain.Vulnerabilities;
 using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Changes;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Updates;
 using NannyOrleans.Protocol.Ids;
 
@@ -18,7 +19,7 @@ internal sealed class HoldsGrain(
     [PersistentState("exceptions")] IPersistentState<PackageExceptionsState> stored,
     IPackageLists lists,
     Announcer changes,
-    TimeProvider clock) : Grain, IHoldsGrain
+    TimeProvider clock) : Grain, IPackageExceptionsGrain
 {
     public Task<Outcome<ExceptionRecord>> Add(ExceptionRecord added) =>
         Commit(HoldRules.Add(stored.State.Exceptions, added, clock.GetUtcNow()), added.Id);

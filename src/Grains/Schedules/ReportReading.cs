@@ -1,9 +1,9 @@
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Agents;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
-using NannyOrleans.Grains.PackageHolds;
 
 namespace NannyOrleans.Grains.Schedules;
 
@@ -36,7 +36,7 @@ public static class ReportReading
         this IGrainFactory grains, ClusterScope clusterScope, Func<AgentRow, bool>? isWanted = null)
     {
         var down = await grains.List(new(ResultReport.DownFilter, "name", MaxDown, Deleted: false), clusterScope);
-        var holds = await grains.GetGrain<IHoldsGrain>(0).All();
+        var holds = await grains.GetGrain<IPackageExceptionsGrain>(0).All();
         return new([.. down.Rows.Where(row => isWanted?.Invoke(row) is not false)], holds);
     }
 

@@ -3,8 +3,8 @@ using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Schedules;
@@ -67,7 +67,7 @@ internal sealed partial class ScheduleGrain
     {
         var ended = operations.Where(task => task.CompletedAt is not null);
         var outcomes = await Portions.Ask(ended, async task => (task.Id, await GrainFactory.ReadOutcome(task)));
-        var holds = await GrainFactory.GetGrain<IHoldsGrain>(0).All();
+        var holds = await GrainFactory.GetGrain<IPackageExceptionsGrain>(0).All();
         return SecondTries.Add(run, operations, outcomes.ToDictionary(), holds, context, NewId);
     }
 

@@ -4,9 +4,9 @@ using NannyOrleans.Domain.Settings;
 using NannyOrleans.Grains.Advisories;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Guests;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Schedules;
 
 namespace NannyOrleans.Grains.Settings;
@@ -29,7 +29,7 @@ public static class SettingsMoving
 
         // The brakes first: a successor must not be in a schedule before it has them.
         await grains.GetGrain<IGroupsGrain>(0).MoveSettings(move);
-        var refusal = await grains.GetGrain<IHoldsGrain>(0).MoveSettings(move);
+        var refusal = await grains.GetGrain<IPackageExceptionsGrain>(0).MoveSettings(move);
         await grains.MoveAnnotations(move);
         await grains.Alerting().MoveSettings(move);
         await grains.GetGrain<IAdvisoriesGrain>(0).MoveSettings(move);
@@ -50,7 +50,7 @@ public static class SettingsMoving
 
     /// <summary>Drops the holds of machines. They go last: a machine that stays after a failure must not get what was held.</summary>
     public static Task DropHolds(this IGrainFactory grains, SettingsDrop drop) =>
-        grains.GetGrain<IHoldsGrain>(0).DropSettings(drop);
+        grains.GetGrain<IPackageExceptionsGrain>(0).DropSettings(drop);
 
     /// <summary>Drops all other settings of machines.</summary>
     public static async Task DropSettingsButHolds(this IGrainFactory grains, SettingsDrop drop)

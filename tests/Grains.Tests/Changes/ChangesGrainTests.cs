@@ -6,9 +6,9 @@ using NannyOrleans.Domain.Operations;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Changes;
 using NannyOrleans.Grains.Clusters;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Scripts;
 using NannyOrleans.Grains.Tests.Campaigns;
 using NannyOrleans.Protocol.Ids;
@@ -85,7 +85,7 @@ public sealed class ChangesGrainTests(SiloCluster silo) : IAsyncLifetime
     [InlineData(true)]
     public async Task A_write_that_failed_is_told_since_it_may_have_landed(bool landed)
     {
-        var exceptions = silo.Grains.GetGrain<IHoldsGrain>(0);
+        var exceptions = silo.Grains.GetGrain<IPackageExceptionsGrain>(0);
         var one = new ExceptionRecord
         {
             Id = ExceptionId.Parse(Id.Value),

@@ -1,5 +1,5 @@
 using NannyOrleans.Domain.Exceptions;
-using NannyOrleans.Grains.PackageHolds;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Grains.Tests.PackageHolds;
@@ -10,7 +10,7 @@ public sealed class HoldsGrainTests(SiloCluster silo)
 
     private readonly ClusterId cluster = Some.Cluster();
 
-    private IHoldsGrain Exceptions => silo.Grains.GetGrain<IHoldsGrain>(0);
+    private IPackageExceptionsGrain Exceptions => silo.Grains.GetGrain<IPackageExceptionsGrain>(0);
 
     private ExceptionTarget Guest => new(cluster, new(100), null);
 

@@ -11,10 +11,10 @@ using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Grains.Batches;
 using NannyOrleans.Grains.Dependencies;
+using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
-using NannyOrleans.Grains.PackageHolds;
 using NannyOrleans.Grains.Requests;
 using NannyOrleans.Grains.Schedules;
 using NannyOrleans.Protocol.Ids;
@@ -116,7 +116,7 @@ internal static class Orders
     public static async Task Hold(this InProcessFleet fleet, string name, string package)
     {
         var machine = await fleet.Machine(name);
-        var added = await fleet.Grains.GetGrain<IHoldsGrain>(0).Add(new()
+        var added = await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).Add(new()
         {
             Id = ExceptionId.Parse(fleet.NewId().Value),
             Target = ExceptionTarget.Of(machine.Cluster, machine.Guest?.Vmid, machine.Node.Name),

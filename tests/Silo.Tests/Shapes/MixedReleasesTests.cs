@@ -108,8 +108,8 @@ public sealed class MixedReleasesTests(SharedSilo shared)
         {
             if (!char.IsWhiteSpace(line[0]))
             {
-                // Only the name in quotes is on the wire: an interface may be renamed, or move to another folder.
-                owner = line.Split('"')[1];
+                // A call names its interface both by the name in quotes and by its full name in C#.
+                owner = line.Split(" [Version")[0];
             }
             else
             {

@@ -5,11 +5,12 @@ using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Settings;
 using NannyOrleans.Protocol.Ids;
 
-namespace NannyOrleans.Grains.PackageHolds;
+namespace NannyOrleans.Grains.Exceptions;
 
 /// <summary>All package exceptions. There is one, key 0: they are few, and one place answers for all targets.</summary>
+/// <remarks>Every call carries this name and namespace, so they stay as released.</remarks>
 [GrainInterfaceType("package-exceptions")]
-public interface IHoldsGrain : IGrainWithIntegerKey
+public interface IPackageExceptionsGrain : IGrainWithIntegerKey
 {
     /// <summary>Adds one; stored when this returns. The same id again changes nothing.</summary>
     [Alias("Add")]
@@ -44,14 +45,4 @@ public interface IHoldsGrain : IGrainWithIntegerKey
     /// <summary>Those that hold for a target now.</summary>
     [Alias("For")]
     Task<IReadOnlyList<ExceptionRecord>> For(ExceptionTarget target);
-}
-
-/// <summary>Reading the exceptions where operations start.</summary>
-public static class HoldLookup
-{
-    /// <summary>
-    /// The exceptions that hold for a target. When they can't be read this throws: what a person has put a brake on is not upgraded because
-    /// nobody could look.
-    /// </summary>
-    public static Task<IReadOnlyList<ExceptionRecord>> HoldsFor(this IGrainFactory grains, ExceptionTarget target) => grains.GetGrain<IHoldsGrain>(0).For(target);
 }
