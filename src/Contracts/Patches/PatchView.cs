@@ -314,6 +314,9 @@ public sealed record PatchView : PatchOptions
     /// <summary>Lists those of <see cref="NotChecked"/> that could be installed, because they aren't held or skipped.</summary>
     public IReadOnlyList<string> ListUnchecked() => [.. (NotChecked ?? []).Except(HeldOrSkipped())];
 
+    /// <summary>Lists those of <see cref="Warnings"/> that don't repeat one of the <see cref="Gaps"/>.</summary>
+    public IReadOnlyList<string> ListOtherWarnings() => [.. (Warnings ?? []).Except((Gaps ?? []).Select(gap => gap.Message))];
+
     // A script only reports the holds of applications whose newest version it knows.
     private static IEnumerable<string> ListHeldWithoutVersion(OperationRecord operation) =>
         operation.Findings!.NotCompared().Where(name => HoldChecks.Covers(operation.Exclusions, name));

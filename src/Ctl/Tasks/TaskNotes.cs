@@ -74,7 +74,7 @@ internal static class TaskNotes
             yield return $"Removed the older backup {volume}.";
         }
 
-        var warnings = (task.Patch.Warnings ?? []).Append(task.View.Warning).OfType<string>();
+        var warnings = task.Patch.ListOtherWarnings().Append(task.View.Warning).OfType<string>();
         foreach (var warning in warnings.TakeLast(MostWarnings))
         {
             yield return $"Warning: {warning}";

@@ -59,6 +59,13 @@ public sealed class CtlPartsTests
     }
 
     [Fact]
+    public void A_missing_security_archive_is_mentioned_once()
+    {
+        const string Row = """{"gaps":[{"code":"no-security-source","message":"No archive."}],"warnings":["No archive.","Slow mirror."]}""";
+        Assert.Equal(["Fixes can't arrive: No archive.", "Warning: Slow mirror."], TaskNotes.Of(new(Read<TaskView>(Row))));
+    }
+
+    [Fact]
     public void A_task_says_how_its_commands_have_ended()
     {
         const string Row = """
