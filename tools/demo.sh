@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The demo: a lab, a server, agents, a patch, a campaign and an application's update. A part of ./nanny.
+# Starts and stops the demo's lab, server and agents. demo-story.sh has what happens there. A part of ./nanny.
 
 demo_projects=(src/{Agent/Agent,Api/Api,Ctl/Ctl,Lab/Lab}.csproj)
 
@@ -11,7 +11,7 @@ demo_command() {
     demo=${NANNY_DEMO_DIR:-$demo}
     if lab_is_native; then lab=(artifacts/lab/nanny-lab); else lab=(src/Lab/bin/Release/net11.0/nanny-lab); fi
     agent=("$PWD/src/Agent/bin/Release/net11.0/nannyagent")
-    ctl=(src/Ctl/bin/Release/net11.0/nannyctl)
+    ctl=("$PWD/src/Ctl/bin/Release/net11.0/nannyctl")
     api=src/Api/bin/Release/net11.0/nanny-api
     if [[ -n ${NANNY_DEMO_PROGRAMS:-} ]]; then
         agent=("$NANNY_DEMO_PROGRAMS/agent/nannyagent")
@@ -40,39 +40,27 @@ demo_command() {
     demo_build
     trap demo_end EXIT
 
-    say "The stand-in for Proxmox VE: three hosts, six containers with updates pending"
-    "${lab[@]}" up --dir "$demo/lab" 2>&1
-    # The lab's Backup Server never answers, which would raise an alert after five minutes.
-    sed '/^pbs: /,/^$/d' "$demo/lab/hosts/pve1/etc/pve/storage.cfg" | "${lab[@]}" write storage.cfg --dir "$demo/lab" >/dev/null
-    demo_server
+    say "Starting a cluster, the server and three agents"
+    demo_start_server
+    demo_lab
+    demo_sign_in
     demo_agents
-    say "Topology, as the server sees it"
-    ask '/api/topology?format=text'
-    demo_setup
-    demo_patch
-    demo_campaign
-    demo_application
-    demo_status
+    demo_story
 
     if [[ $demo_mode == --exit ]]; then
-        say "Everything happened as shown ($((SECONDS - began)) s). Stopping and removing it"
+        echo
+        say "Everything happened as shown ($((SECONDS - began)) s). Stopping and removing the demo"
         return
     fi
     trap - EXIT
+    chapter "The demo is still running" "Three containers have updates left for you to install, and History shows what you have just seen."
     cat <<END
 
-${bold}Running. The server is at $url${plain}
-  user name  admin
-  password   $password
+Use the terminal:  alias nannyctl=${ctl[*]@Q}; nannyctl login --server $url
+Remove the demo:   ./nanny demo --stop
 
-Ask it something:
-  TOKEN=\$(curl -s $url/connect/token -d grant_type=password -d client_id=nanny-cli -d scope=api \\
-      -d username=admin -d password=$password | jq -r .access_token)
-  curl -s -H "Authorization: Bearer \$TOKEN" '$url/api/topology?format=text'
-  curl -s -H "Authorization: Bearer \$TOKEN" $url/api/patches -d '{"agent_id": "lxc-101", "mode": "dry-run"}'
-  NANNY_URL=$url NANNY_TOKEN=\$TOKEN ${ctl[*]} campaign --help
-
-Logs are in $demo. Stop and remove it with: ./nanny demo --stop
+Sign in as admin, with the password $password
+${bold}The dashboard is at $url${plain}
 END
 }
 
@@ -89,20 +77,18 @@ demo_end() {
 }
 
 demo_announce() {
-    local guests='real containers' time='about 5 minutes the first time, and about a minute when it is built'
+    local guests='real containers'
     if [[ $EUID -ne 0 ]]; then guests='simulated containers (real ones need root)'; fi
     cat <<END
-This demo builds NannyOrleans and starts a server on this machine.
-Its cluster is a stand-in for Proxmox VE: three hosts, with $guests.
-It updates one container, then the whole cluster host by host, then one application.
-It takes $time.
+This demo runs NannyOrleans on this machine, against a simulated Proxmox VE cluster with $guests.
+It takes about 5 minutes the first time, and under 2 once it is built.
 END
 }
 
 demo_build() {
     say "Building"
     if [[ -z ${NANNY_DEMO_BUILT:-} ]]; then
-        if [[ $EUID -eq 0 ]]; then make_bases lab host-9.2; fi
+        if [[ $EUID -eq 0 ]]; then make_bases lab host-9.2 template; fi
         build_projects "${demo_projects[@]}"
         end_compiler
         await_bases
@@ -110,18 +96,53 @@ demo_build() {
     export DOTNET_TC_CallCounting=0
 }
 
-demo_server() {
-    say "The server"
+demo_lab() {
+    local vmid shop=''
+    if [[ $EUID -eq 0 ]]; then shop='packages=ca-certificates,postgresql-client'; fi # the base system "template", which has systemd
+    cat >"$demo/plan" <<END
+host 1 pve1 10.99.0.11
+host 2 pve2 10.99.0.12
+host 3 pve3 10.99.0.13
+guest 100 lxc pve1 on web-server-01
+guest 101 lxc pve1 on db-server-01
+guest 102 lxc pve2 on cache-server
+guest 103 lxc pve2 on monitoring
+guest 104 lxc pve3 on shop${shop:+ $shop}
+END
+    quietly lab_verb up --plan "$demo/plan"
+    quietly lab_verb write storage.cfg <<END
+dir: local
+	path /var/lib/vz
+	content iso,vztmpl,backup
+
+zfspool: local-zfs
+	pool rpool/data
+	content images,rootdir
+END
+    for vmid in {100..104}; do quietly lab_verb conf "$vmid" rootfs "local-zfs:subvol-$vmid-disk-0,size=4G"; done
+    has_real_containers || return 0
+
+    # With the lab's own label, these updates would count as a vendor's applications.
+    for vmid in {100..103}; do
+        in_container "$vmid" sh -ec 'sed -i "s/^Label: .*/Label: Debian/" /srv/repo/Release; rm /var/lib/apt/lists/*Release'
+    done
+    quietly in_container 104 sh -c "$(<tools/demo/install-shop.sh)" sh "$(<tools/demo/shop.pl)"
+    bridge=$(lab_verb serve nothing /nonexistent) # prints the network namespace of the shop's bridge
+}
+
+demo_start_server() {
     mkdir -p "$demo/server"
     local port=8090
     while (: <"/dev/tcp/127.0.0.1/$port") 2>/dev/null; do port=$((port + 1)); done
     url=http://127.0.0.1:$port
     demo_start server env NANNY_urls="$url" NANNY_Silo__Port=0 NANNY_Silo__DataDirectory="$demo/server/data" "$api"
+}
+
+demo_sign_in() {
     wait_for 60 "the server to answer at $url (see $demo/server.log)" demo_answers
     password=$(sed -n "s/^First administrator: .*password '\([^']*\)'.*/\1/p" "$demo/server.log")
     token=$(curl -sf "$url/connect/token" -d grant_type=password -d client_id=nanny-cli -d scope=api \
         -d username=admin --data-urlencode "password=$password" | jq -er .access_token) || stop "The first administrator could not sign in."
-    echo "$url answers, the first administrator has signed in"
 }
 
 demo_answers() {
@@ -132,16 +153,12 @@ demo_answers() {
 }
 
 demo_agents() {
-    say "Three agents, registered by device flow"
     local host code pids=()
     for host in pve1 pve2 pve3; do
         mkdir -p "$demo/lab/hosts/$host/etc/nannyagent"
         cat >"$demo/lab/hosts/$host/etc/nannyagent/config.yml" <<END
 api_url: $url
 proxmox_mode: true
-guest_discovery_interval: 300  # Discover guests every 5 minutes
-metrics_interval: 30           # Report metrics every 30 seconds
-update_commands: true          # Update commands may run in guests for which an administrator allows them
 END
         on_host "$host" "${agent[@]}" --root "$demo/lab/hosts/$host" register --api-url "$url" >"$demo/register-$host.log" 2>&1 &
         pids+=($!)
@@ -149,121 +166,41 @@ END
     for host in pve1 pve2 pve3; do
         wait_for 30 "$host to show its code (see $demo/register-$host.log)" grep -q '^  code:' "$demo/register-$host.log"
         code=$(sed -n 's/^  code: *//p' "$demo/register-$host.log")
-        echo "$host shows the code $code; approving it"
         ask /device -o /dev/null -d user_code="$code" -d decision=approve
     done
+    demo_setup # while the agents wait for their next poll
     for host in "${pids[@]}"; do wait "$host" || stop "An agent could not register: $(cat "$demo"/register-*.log)"; done
     for host in pve1 pve2 pve3; do
         demo_start "agent-$host" on_host "$host" "${agent[@]}" --root "$demo/lab/hosts/$host" run
     done
-    wait_for 60 "three hosts and eight guests with known systems (see $demo/agent-*.log)" demo_complete
+    wait_for 60 "three nodes and five containers with known systems (see $demo/agent-*.log)" demo_complete
 }
 
 demo_complete() {
-    ask /api/agents | jq -e '[.[] | select(.proxmox_role == "host" and .status == "online")] | length == 3' >/dev/null &&
-        ask /api/agents | jq -e '[.[] | select(.proxmox_type == "lxc" and .status == "running" and .os != null and .problem == null)] | length == 6' >/dev/null
+    ask /api/agents | jq -e '
+        (map(select(.proxmox_role == "host" and .status == "online")) | length == 3)
+        and (map(select(.proxmox_type == "lxc" and .status == "running" and .os != null and .problem == null)) | length == 5)' >/dev/null
 }
 
 demo_setup() {
-    say "The recommended setup"
-    # Three and a half days from now, so that no schedule starts while the demo runs its own updates.
-    demo_ctl setup --time-zone UTC --when "$(LC_ALL=C date -u -d '+84 hours' '+%A %H:00')" --yes >"$demo/setup.log"
-    echo "Schedules: $(ask /api/schedules | jq -er 'map(.name) | join(", ")')"
-    echo "Protection: $(ask /api/protections/default | jq -ec '.spec | {method, revert}')"
-    # Otherwise each node would wait two minutes for the second health check of the one before.
-    demo_ctl protection set default --look-again 1 >/dev/null
+    # Three and a half days from now, so that no weekly schedule starts while the demo runs its own updates.
+    quietly demo_ctl setup --time-zone UTC --when "$(LC_ALL=C date -u -d '+84 hours' '+%A %H:00')" --yes
+    quietly demo_ctl protection set default --look-again 0
+    echo "The server has the recommended setup, except that it doesn't repeat health checks after two minutes."
+    echo 'Lines that begin with "Verified" check each result without asking NannyOrleans.'
 }
 
 demo_ctl() { NANNY_URL=$url NANNY_TOKEN=$token "${ctl[@]}" "$@"; }
 
-demo_patch() {
-    local excluded=lab-web planned before after reader=lxc-attach
-    [[ -d $demo/lab/lxc/100 ]] || reader="pct exec, since the guests are simulated,"
-    say "Dry run on lxc-100-web-server-01"
-    before=$(versions)
-    operation '{"agent_id": "lxc-100-web-server-01", "mode": "dry-run"}'
-    jq '{operation_id, status, exit_code, packages_to_upgrade, total_count}' <<<"$result"
-    planned=$(jq -r '.packages[] | "\(.name) \(.from) \(.to)"' <<<"$result" | sort)
-    [[ $(awk '{print $1, $2}' <<<"$planned") == "$before" ]] || stop "The dry run did not see what is installed: $before"
-    [[ $(versions) == "$before" ]] || stop "The dry run changed the container: $(versions)"
+lab_verb() { "${lab[@]}" "$@" --dir "$demo/lab"; }
 
-    say "Apply, with $excluded excluded"
-    operation "{\"agent_id\": \"lxc-100-web-server-01\", \"mode\": \"apply\", \"exclusions\": [\"$excluded\"]}"
-    jq '{operation_id, status, exit_code, packages_upgraded, packages_held}' <<<"$result"
-    after=$(versions)
+has_real_containers() { [[ -d $demo/lab/lxc/100 ]]; }
 
-    say "Versions in the container, read by $reader beside the agent"
-    paste -d ' ' <(echo "$before") <(awk '{print $2}' <<<"$after") | awk 'BEGIN { printf "%-10s %-10s %s\n", "PACKAGE", "BEFORE", "AFTER" } { printf "%-10s %-10s %s\n", $1, $2, $3 }'
-    [[ $after == "$(awk -v excluded="$excluded" '{print $1, $1 == excluded ? $2 : $3}' <<<"$planned")" ]] ||
-        stop "The container has other versions than were announced."
-}
+# in_container VMID COMMAND...: runs a command in a real container, without the agent.
+in_container() { lxc-attach -P "$demo/lab/lxc" -n "$1" -- "${@:2}"; }
 
-demo_campaign() {
-    say "A rolling campaign over the three hosts: containers, host, drain, reboot, guests home; then the next"
-    local cluster
-    cluster=$(ask /api/clusters | jq -er '.[0].id')
-    demo_ctl campaign start "$cluster" --mode apply --guests all --settle-seconds 1 ||
-        stop "The campaign did not complete. What happened: $(ask "/api/clusters/$cluster/campaigns" | jq -c '.[0]')"
-    say "The lab's referee, who counted the votes all the while and knows nothing of the campaign"
-    "${lab[@]}" referee --dir "$demo/lab" || stop "The cluster lost quorum."
-}
-
-# A program that no package manager knows. It says which version is the newest, so nobody asks a forge.
-demo_application() {
-    say "An application in lxc-102-cache-server, updated by its own command after a snapshot"
-    if [[ ! -d $demo/lab/lxc/102 ]]; then
-        echo "Left out: it needs a real container."
-        return
-    fi
-    local inside=(lxc-attach -P "$demo/lab/lxc" -n 102 --) guest=lxc-102-cache-server before after
-    "${lab[@]}" conf 102 rootfs local-lvm:vm-102-disk-0,size=4G --dir "$demo/lab" >/dev/null # a storage that has snapshots
-    "${inside[@]}" sh -c 'echo 1.4.0 >/etc/shop.version; cat >/usr/local/bin/shop; chmod 755 /usr/local/bin/shop' <<'END'
-#!/bin/sh
-if [ "$1" = upgrade ]; then echo 1.5.0 >/etc/shop.version; else echo "shop version $(cat /etc/shop.version) (latest: 1.5.0)"; fi
-END
-    ask "/api/guest-settings/$guest" -X PUT -o /dev/null -H 'Content-Type: application/json' -d '{"allow_commands": true,
-        "applications": [{"name": "shop", "version_command": "shop --version", "update_command": "shop upgrade"}]}'
-    before=$("${inside[@]}" cat /etc/shop.version)
-    operation "{\"agent_id\": \"$guest\", \"mode\": \"dry-run\", \"source\": \"application\"}"
-    jq -c '{packages_to_upgrade}' <<<"$result"
-    operation "{\"agent_id\": \"$guest\", \"mode\": \"apply\", \"source\": \"application\", \"protection\": {\"settle_seconds\": 0}}"
-    jq '{status, updated: [.packages[] | "\(.name) (\(.from) → \(.to))"], snapshot_made: (.evidence.snapshot != null)}' <<<"$result"
-    after=$("${inside[@]}" cat /etc/shop.version)
-    echo "Read by lxc-attach beside the agent: $before before, $after after"
-    [[ $after == "$(jq -r '.packages[0].to' <<<"$result")" && $after != "$before" ]] || stop "The application was not updated."
-}
-
-demo_status() {
-    say "What the first page says now"
-    wait_for 120 "all machines to be checked" demo_checked
-    demo_ctl status
-}
-
-demo_checked() { ask /api/summary | jq -e '.patches.unknown == 0 and .tally.applications.unknown == 0' >/dev/null; }
-
-# The versions of the demo's packages in container 100, without the agent: lines of NAME VERSION.
-versions() {
-    # shellcheck disable=SC2016 # dpkg-query's own variables
-    local show=(dpkg-query -W -f '${Package} ${Version}\n' 'lab-*')
-    if [[ -d $demo/lab/lxc/100 ]]; then
-        lxc-attach -P "$demo/lab/lxc" -n 100 -- "${show[@]}"
-    else
-        on_host pve1 pct exec 100 -- "${show[@]}"
-    fi | sort
-}
-
-# operation JSON: starts a patch and waits for its end; the whole answer is in $result.
-operation() {
-    local id
-    id=$(ask /api/patches -d "$1" | jq -er .operation_id)
-    wait_for 120 "operation $id to end" demo_ended "$id"
-    [[ $(jq -r .status <<<"$result") == succeeded ]] || stop "The operation did not succeed: $(jq -c '{status, failure, stderr}' <<<"$result")"
-}
-
-demo_ended() {
-    result=$(ask "/api/patches/$1")
-    [[ $(jq -r .status <<<"$result") != @(pending|running) ]]
-}
+# quietly COMMAND...: only shows the output of a command if it fails, which ends the demo.
+quietly() { "$@" >"$demo/step.log" 2>&1 || stop "$(<"$demo/step.log")"; }
 
 # ask PATH [CURL OPTION...]: one request with the administrator's token; an error's text goes to standard error.
 ask() {

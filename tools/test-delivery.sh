@@ -37,11 +37,11 @@ test_demo() {
     CI='' NANNY_DEMO_PROGRAMS=$programs timeout -k 30 "$stall_seconds" ./nanny demo >"$log-shown.txt" 2>&1 || code=$?
     [[ $code -ne 124 ]] || echo "The demo was stopped after $(minutes "$stall_seconds")." >>"$log-shown.txt"
 
-    # The transcript is that of --exit, which differs in its last line alone.
+    # The transcript is that of --exit, which only has another ending.
     if [[ $EUID -ne 0 && $code -eq 0 ]]; then
         printf 'skipped The demo shows the transcript\n  The transcript is of real containers, which need root.\n'
-    elif [[ $code -eq 0 ]] && shown=$(diff <(block transcript docs/development/lab.md | same_for_all | sed '$d') \
-        <(sed '/^Running[.] /,$d' "$log-shown.txt" | sed '$d' | same_for_all)); then
+    elif [[ $code -eq 0 ]] && shown=$(diff <(block transcript docs/development/lab.md | same_for_all) \
+        <(same_for_all <"$log-shown.txt")); then
         echo "passed The demo shows the transcript"
         good=$((good + 1))
     else
@@ -52,7 +52,7 @@ test_demo() {
     # A pipeline that ends in jq fails with what came in; an answer of null or nothing is a failure too.
     local strict='set -eu -o pipefail; curl() { command curl --fail-with-body "$@"; }; jq() { command jq -e "$@"; };'
     if [[ $code -eq 0 ]] &&
-        url=$(sed -n 's/^Running. The server is at //p' "$log-shown.txt") password=$(sed -n 's/^  password *//p' "$log-shown.txt") \
+        url=$(sed -n 's/^The dashboard is at //p' "$log-shown.txt") password=$(sed -n 's/^Sign in as .* password //p' "$log-shown.txt") \
             timeout -k 30 "$stall_seconds" bash -c "$strict . deploy/examples/api.sh" >"$log-examples.txt" 2>&1 &&
         grep -q '"status": "succeeded"' "$log-examples.txt"; then
         echo "passed The examples in deploy/examples/api.sh work"
@@ -70,7 +70,13 @@ test_demo() {
 # block MARK PAGE: the fenced block of the page that follows this comment.
 block() { sed -n "/^<!-- $1 -->\$/,/^\`\`\`\$/p" "$2" | sed '/^<!--/d; /^```/d'; }
 
-# What differs from run to run: ids, codes, the port, times. Of a campaign's events their order and number do: what it waited for is among them.
+# Removes what differs from run to run: ids, times, the number of orders, and nannyctl's lines of progress.
 same_for_all() {
-    sed -E '/^[0-9]{2}:[0-9]{2}:[0-9]{2}  /d; s/^[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9:.]+Z/TIME/; s/\b[0-9A-HJKMNP-TV-Z]{26}\b/ULID/g; s/\b[A-Z]{4}-[A-Z]{4}\b/CODE/g; s/127\.0\.0\.1:[0-9]+/127.0.0.1:PORT/g; s/\([0-9]+ s\)/(N s)/g; s/^(Times are in the zone) .*/\1/'
+    sed -E '
+        s/^(shop: Update rolled back).*/\1/; t
+        /^(shop|web-server-01): /d
+        s/^[0-9]{2}:[0-9]{2}:[0-9]{2}  /TIME/
+        s/\b([0-9A-HJKMNP-TV-Z]{26}|c[0-9a-f]{16})\b/ID/g
+        s/[0-9]+ (orders|attempts)/N \1/g
+        /^== (Everything happened|The demo is still running)/,$d'
 }

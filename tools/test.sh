@@ -196,6 +196,7 @@ build_tests() {
     installing=$!
     if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then systems+=(lab); fi
     if has Chaos Dashboard Demo EndToEnd Lab; then systems+=(host-9.2); fi
+    if has Demo; then systems+=(template); fi
     if has EndToEnd Lab Scripts; then systems+=(dnf zypper pacman); fi
     if has EndToEnd; then systems+=(systemd docker); fi
     if has EndToEnd Lab; then systems+=(debian12-small); fi

@@ -9,7 +9,7 @@ public sealed class CampaignTests
     internal const string Kernel = "6.17.4-2-pve\n";
     private static readonly string[] Three = ["pve1", "pve2", "pve3"];
 
-    [Long] // every run has the next test, and the demo with all three hosts
+    [Long] // every run has the next test, and the demo updates all three hosts without their guests
     [Fact]
     public async Task Three_hosts_are_patched_drained_rebooted_and_put_back_with_quorum_all_the_while()
     {
