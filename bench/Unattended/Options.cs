@@ -24,8 +24,8 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
         With --nights, it plays independent nights with generated faults in guests that depend on each other. Their seeds count up
         from --seed, so `--nights 1 --seed 7` replays night 7. --keep saves the logs of each night. Every fourth night also updates
         and reboots the node. With --only hosts, every night does that and nothing else. --reboots says whether guests that still use
-        outdated libraries are rebooted. By default the rivals reboot them and NannyOrleans does not, as after its setup checklist.
-        --jobs no leaves out the owner's nightly jobs, whose downtime would distort a comparison of tools.
+        outdated libraries are rebooted, as all tools do by default. --jobs no leaves out the owner's nightly jobs, whose downtime would
+        distort a comparison of tools.
         """;
 
     /// <summary>How many nights to play; 0 for the year.</summary>
@@ -41,11 +41,9 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
     public bool HasOnlyHostUpdates { get; private init; }
 
     /// <summary>True when guests that still use outdated libraries are rebooted in a night.</summary>
-    public bool RebootsGuests => ChosenReboots ?? With is not Nanny;
+    public bool RebootsGuests { get; private init; } = true;
 
     public bool HasOwnersJobs { get; private init; } = true;
-
-    private bool? ChosenReboots { get; init; }
 
     /// <summary>Reads it; null when it is wrong.</summary>
     public static Options? Read(string[] words)
@@ -61,7 +59,7 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
                 ["--nights", _] when number > 0 => options with { Nights = number },
                 ["--parallel", _] when number > 0 => options with { Parallel = number },
                 ["--only", "hosts"] => options with { HasOnlyHostUpdates = true },
-                ["--reboots", "yes" or "no"] => options with { ChosenReboots = pair[1] is "yes" },
+                ["--reboots", "yes" or "no"] => options with { RebootsGuests = pair[1] is "yes" },
                 ["--jobs", "yes" or "no"] => options with { HasOwnersJobs = pair[1] is "yes" },
                 ["--keep", var folder] => options with { Keep = Path.GetFullPath(folder) },
                 ["--with", Nanny or UnattendedUpgrades or ShellLoop] => options with { With = pair[1] },

@@ -21,7 +21,8 @@ internal sealed class Timetable(IEnumerable<Moment> moments, Homelab homelab)
             }
 
             // An approval may be requested even when nothing is pending.
-            if (moment.PlannedAt is not null || homelab.Published.Any(release => IsWorthPlaying(moment, release, truths)))
+            if (moment.PlannedAt is not null || MayReboot(moment, truths)
+                || homelab.Published.Any(release => IsWorthPlaying(moment, release, truths)))
             {
                 played.Add(moment);
                 return moment;
@@ -30,6 +31,11 @@ internal sealed class Timetable(IEnumerable<Moment> moments, Homelab homelab)
 
         return null;
     }
+
+    // The truths are from the last inspection, so they don't show what an earlier window of the same night has replaced.
+    private bool MayReboot(Moment moment, IReadOnlyDictionary<Machine, Truth> truths) => moment.Scope is UpdateScope.Reboots
+        && (moment.Installs.Any(machine => truths[machine].OldCode is not [])
+            || played.Any(earlier => earlier.At.Date == moment.At.Date && earlier.Installs.Intersect(moment.Installs).Any()));
 
     private bool IsWorthPlaying(Moment moment, Release release, IReadOnlyDictionary<Machine, Truth> truths)
     {

@@ -79,6 +79,11 @@ internal sealed class Year(Scenario scenario, Homelab homelab, IContender conten
         judge.NoteWrites(visitor.TakeCounts());
 
         var morning = new DateTimeOffset(moment.At.Date, TimeSpan.Zero).AddHours(MorningHour);
+        if (morning < moment.At)
+        {
+            morning = morning.AddDays(1);
+        }
+
         if (!agenda.Any(one => one.At == morning && one.Kind is EventKind.Morning))
         {
             agenda.Add(new(morning, EventKind.Morning));

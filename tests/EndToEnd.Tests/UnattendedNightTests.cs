@@ -19,7 +19,7 @@ public sealed class UnattendedNightTests
     [Fact]
     public async Task Outages_among_dependent_guests_are_repaired_or_reported_and_good_updates_stay()
     {
-        var output = await Play("--nights", "3", "--seed", "1", "--reboots", "yes");
+        var output = await Play("--nights", "3", "--seed", "1");
 
         JudgedFigures.RequireAll(output);
         JudgedFigures.RequireReported(output, RequiredFigures);

@@ -21,11 +21,26 @@ internal sealed class JumpingClock(Homelab homelab)
 
     private string ClockFile => $"{homelab.Folder}/clock";
 
+    private string JumpsFile => $"{homelab.Folder}/clock-jumps";
+
+    /// <summary>Makes the hosts convert the times that they pass to their containers, whose clock can't be changed.</summary>
+    public async Task ConvertTimesForContainers()
+    {
+        var script = await File.ReadAllTextAsync($"{AppContext.BaseDirectory}/Guests/lxc-attach.sh");
+        foreach (var path in Machine.Hosts.Select(host => $"{homelab.Root(host.Name)}/usr/sbin/lxc-attach"))
+        {
+            await File.WriteAllTextAsync(path, script.Replace("JUMPS", $"'{JumpsFile}'", StringComparison.Ordinal));
+            File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        }
+    }
+
     /// <summary>Sets it forward. A time that has passed changes nothing.</summary>
     public async Task Set(DateTimeOffset time)
     {
         secondsAhead = Math.Max(secondsAhead, (long)Math.Ceiling((time - DateTimeOffset.UtcNow).TotalSeconds));
         var seconds = secondsAhead.ToString(CultureInfo.InvariantCulture);
+        var realTime = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        await File.AppendAllTextAsync(JumpsFile, $"{realTime + secondsAhead} {secondsAhead} {realTime}\n");
         await File.WriteAllTextAsync($"{ClockFile}.new", $"+{seconds}\n");
         File.Move($"{ClockFile}.new", ClockFile, overwrite: true);
         await homelab.Lab("clock", seconds);

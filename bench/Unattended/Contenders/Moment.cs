@@ -15,6 +15,9 @@ internal sealed record Moment(DateTimeOffset At, string Task, IReadOnlyList<Mach
     /// <summary>When the plan is made that the owner approves; null without approval. Later releases are not in that plan.</summary>
     public DateTimeOffset? PlannedAt { get; init; }
 
+    /// <summary>The machines of <see cref="Installs"/> that only get what the others have had since the day before.</summary>
+    public IReadOnlyList<Machine> Followers { get; init; } = [];
+
     /// <summary>Lists one hour of each day of the year, in the homelab's time zone.</summary>
     public static IEnumerable<DateTimeOffset> ListDaily(Scenario scenario, int hour)
     {
@@ -29,9 +32,17 @@ internal sealed record Moment(DateTimeOffset At, string Task, IReadOnlyList<Mach
     public bool Covers(Release release) => release.At < (PlannedAt ?? At) && Scope switch
     {
         UpdateScope.Security => release.IsSecurity,
+        UpdateScope.DebianSecurity => release.IsSecurity && release.Source is not Release.Kernel,
+        UpdateScope.Reboots => false,
         UpdateScope.Packages => release.Source is not Release.Image,
         _ => true,
     };
+
+    public bool Covers(Release release, Machine machine)
+    {
+        var mustWait = Followers.Contains(machine) && release.At >= At.AddDays(-1);
+        return Installs.Contains(machine) && Covers(release) && !mustWait;
+    }
 }
 
 internal enum UpdateScope
@@ -39,4 +50,10 @@ internal enum UpdateScope
     Everything,
     Packages,
     Security,
+
+    /// <summary>Security fixes, except for Proxmox's kernel.</summary>
+    DebianSecurity,
+
+    /// <summary>It installs nothing, and reboots the machines that use outdated libraries.</summary>
+    Reboots,
 }

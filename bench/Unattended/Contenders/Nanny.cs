@@ -5,7 +5,7 @@ using static NannyOrleans.Bench.Unattended.Contenders.Installation;
 
 namespace NannyOrleans.Bench.Unattended.Contenders;
 
-/// <summary>NannyOrleans with the defaults of its setup checklist.</summary>
+/// <summary>NannyOrleans with its recommended setup.</summary>
 internal sealed class Nanny : IContender
 {
     private const string Download = "download";
@@ -36,6 +36,7 @@ internal sealed class Nanny : IContender
     {
         windows = [.. ListMoments(scenario).Where(moment => moment.Installs is not [])];
         await clock.Set(scenario.Start.AddHours(9));
+        await clock.ConvertTimesForContainers();
         await installation.Start(outside.Url);
         await pace.Begin();
         string[] lines =
@@ -58,6 +59,15 @@ internal sealed class Nanny : IContender
     // The setup's times. Act fails if the server does not start a run then.
     public IEnumerable<Moment> ListMoments(Scenario scenario)
     {
+        foreach (var at in Moment.ListDaily(scenario, hour: 23))
+        {
+            yield return new(at, "node-security", Machine.Hosts)
+            {
+                Scope = UpdateScope.DebianSecurity,
+                Followers = [.. Machine.Hosts.Skip(1)],
+            };
+        }
+
         foreach (var at in Moment.ListDaily(scenario, hour: 1))
         {
             yield return new(at, "security", Machine.Guests) { Scope = UpdateScope.Security };
@@ -69,6 +79,7 @@ internal sealed class Nanny : IContender
             {
                 yield return new(at.AddHours(-6), Download, []);
                 yield return new(at, "guests", Machine.Guests);
+                yield return new(at.AddHours(1), "restarts", Machine.Guests) { Scope = UpdateScope.Reboots };
             }
             else if (at is { DayOfWeek: DayOfWeek.Saturday, Day: <= 7 })
             {

@@ -140,8 +140,7 @@ internal sealed class Judge(Action<string> write)
         _ => "",
     };
 
-    private bool HasHadWindow(Machine machine, Release release) =>
-        windows.Any(window => window.Installs.Contains(machine) && window.Covers(release));
+    private bool HasHadWindow(Machine machine, Release release) => windows.Any(window => window.Covers(release, machine));
 
     private DateTimeOffset? FindLastWindow(Machine machine) => windows.FindLast(window => window.Installs.Contains(machine))?.At;
 
@@ -332,9 +331,8 @@ internal sealed class Judge(Action<string> write)
             var isInstalled = !truths[fix.Machine].Lacks(fix.Release);
             if (isInstalled)
             {
-                var window = FindLastWindow(fix.Machine);
-                var installedAt = window > lookedAt ? window.Value : Now;
-                (fix.Machine.IsHost ? Score.Hosts : Score.Guests).Waits.Add((installedAt - fix.Release.At).TotalDays);
+                var window = windows.FindLast(window => window.Covers(fix.Release, fix.Machine))?.At;
+                NoteWait(fix, until: window > lookedAt ? window.Value : Now);
                 awaited.Remove(fix);
             }
             else if (!fix.IsLate && HasHadWindow(fix.Machine, fix.Release))
@@ -349,10 +347,14 @@ internal sealed class Judge(Action<string> write)
     public void End()
     {
         Score.Incidents.AddRange(inbox.Incidents);
-        foreach (var fix in awaited)
-        {
-            (fix.Machine.IsHost ? Score.Hosts : Score.Guests).Waits.Add((Now - fix.Release.At).TotalDays);
-        }
+        awaited.ForEach(fix => NoteWait(fix, until: Now));
+    }
+
+    private void NoteWait(Fix fix, DateTimeOffset until)
+    {
+        var subtotal = fix.Machine.IsHost ? Score.Hosts : Score.Guests;
+        var waits = fix.Release.Source is Release.Kernel ? subtotal.KernelWaits : subtotal.Waits;
+        waits.Add((until - fix.Release.At).TotalDays);
     }
 
     private void CountDays()

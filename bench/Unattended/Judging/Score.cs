@@ -57,6 +57,9 @@ internal sealed class Score
     public void PrintFigures()
     {
         Figures.Exactly("acknowledged-writes-lost", Guests.WritesLost + Hosts.WritesLost, "writes", 0);
+        Figures.AtMost("notifications-without-digests", Messages.Count - CountMessages(MessageKind.Digest), "messages", 25);
+        Figures.AtMost("actions-of-the-owner", Actions.Count, "actions", 25);
+        Figures.AtMost("nodes-wait-for-debian-fixes", Hosts.Waits.Average(), "days", 2);
         var allowed = CountMessages(MessageKind.Incident, MessageKind.Recovery, MessageKind.Digest);
         Figures.Exactly("notifications-beyond-incidents", Messages.Count - allowed, "messages", 0);
         Figures.Exactly("harm-not-undone-or-reported", UnreportedHarms, "times", 0);
