@@ -24,7 +24,7 @@ internal sealed record Options(int Seed, int Weeks, string With, Programs Progra
         With --nights, it plays independent nights with generated faults in guests that depend on each other. Their seeds count up
         from --seed, so `--nights 1 --seed 7` replays night 7. --keep saves the logs of each night. Every fourth night also updates
         and reboots the node. With --only hosts, every night does that and nothing else. --reboots says whether guests that still use
-        outdated libraries are rebooted, as all tools do by default. --jobs no leaves out the owner's nightly jobs, whose downtime would
+        outdated libraries are rebooted; the default is yes. --jobs no leaves out the owner's nightly jobs, whose downtime would
         distort a comparison of tools.
         """;
 

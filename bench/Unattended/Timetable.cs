@@ -32,7 +32,7 @@ internal sealed class Timetable(IEnumerable<Moment> moments, Homelab homelab)
         return null;
     }
 
-    // The truths are from the last inspection, so they don't show what an earlier window of the same night has replaced.
+    // The truths are from the last inspection, so they lack the libraries that an earlier window of the same night replaced.
     private bool MayReboot(Moment moment, IReadOnlyDictionary<Machine, Truth> truths) => moment.Scope is UpdateScope.Reboots
         && (moment.Installs.Any(machine => truths[machine].OldCode is not [])
             || played.Any(earlier => earlier.At.Date == moment.At.Date && earlier.Installs.Intersect(moment.Installs).Any()));

@@ -12,7 +12,7 @@ internal sealed record Moment(DateTimeOffset At, string Task, IReadOnlyList<Mach
 
     public UpdateScope Scope { get; init; }
 
-    /// <summary>When the plan is made that the owner approves; null without approval. Later releases are not in that plan.</summary>
+    /// <summary>When the plan is made that the owner approves; null without approval. Later releases may wait for the next plan.</summary>
     public DateTimeOffset? PlannedAt { get; init; }
 
     /// <summary>The machines of <see cref="Installs"/> that only get what the others have had since the day before.</summary>
@@ -54,6 +54,6 @@ internal enum UpdateScope
     /// <summary>Security fixes, except for Proxmox's kernel.</summary>
     DebianSecurity,
 
-    /// <summary>It installs nothing, and reboots the machines that use outdated libraries.</summary>
+    /// <summary>No updates, only reboots of the machines that use outdated libraries.</summary>
     Reboots,
 }

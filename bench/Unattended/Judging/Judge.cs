@@ -52,7 +52,8 @@ internal sealed class Judge(Action<string> write)
     /// <summary>Notes a window. One in which the mirror is down is no chance to install.</summary>
     public void NoteWindow(Moment window, bool isMirrorUp)
     {
-        hasMissedWindow |= !isMirrorUp;
+        // The nodes' window falls into the mirror's short outage, which is no incident for any contender.
+        hasMissedWindow |= !isMirrorUp && window.Scope is not UpdateScope.DebianSecurity;
         if (isMirrorUp)
         {
             windows.Add(window);
@@ -142,7 +143,8 @@ internal sealed class Judge(Action<string> write)
 
     private bool HasHadWindow(Machine machine, Release release) => windows.Any(window => window.Covers(release, machine));
 
-    private DateTimeOffset? FindLastWindow(Machine machine) => windows.FindLast(window => window.Installs.Contains(machine))?.At;
+    private DateTimeOffset? FindLastWindow(Machine machine) =>
+        windows.FindLast(window => window.Installs.Contains(machine) && window.Scope is not UpdateScope.Reboots)?.At;
 
     private static Cause RebootOf(Machine machine) => new("outdated libraries", Topic.RebootRequired, machine);
 
@@ -331,7 +333,7 @@ internal sealed class Judge(Action<string> write)
             var isInstalled = !truths[fix.Machine].Lacks(fix.Release);
             if (isInstalled)
             {
-                var window = windows.FindLast(window => window.Covers(fix.Release, fix.Machine))?.At;
+                var window = FindLastWindow(fix.Machine);
                 NoteWait(fix, until: window > lookedAt ? window.Value : Now);
                 awaited.Remove(fix);
             }
