@@ -18,7 +18,7 @@ demo_discovery() {
 
     found=$(ask /api/agents | jq -r '.[] | select(.proxmox_type == "lxc") | "\(.proxmox_vmid) \(.name) \(.proxmox_node_name) \(.status)"')
     listed=$(list_containers)
-    [[ $(sort <<<"$found") == "$listed" ]] || stop "The server has found other containers than pvesh lists: $found"
+    [[ $(sort <<<"$found") == "$listed" ]] || stop "The server's containers differ from those that pvesh lists: $found"
     confirm "pvesh lists the same $(wc -l <<<"$listed") containers, on the same nodes."
 }
 
@@ -29,7 +29,7 @@ demo_container_update() {
     before=$(list_versions)
     show install web-server-01 --yes || stop "The update has failed."
 
-    [[ $(list_versions) == "$offered" && $offered != "$before" ]] || stop "The container has other versions than apt offered: $offered"
+    [[ $(list_versions) == "$offered" && $offered != "$before" ]] || stop "The installed versions differ from those that apt offered: $offered"
     changes=$(join <(echo "$before") <(echo "$offered") | awk '{ printf "%s%s %s → %s", (NR > 1 ? ", " : ""), $1, $2, $3 }')
     confirm "dpkg in the container has $changes."
     has_logged_task pve1 vzsnapshot 100 || stop "The container got no snapshot."
@@ -64,18 +64,23 @@ demo_bad_update() {
 }
 
 demo_rolling_update() {
-    local places kernel host votes
+    local places old new host vmid votes
     chapter "4. Three nodes are updated without losing quorum" \
         "Each gets a new kernel, so its guests migrate before it reboots. The output is shortened."
     places=$(list_containers)
-    kernel=$(read_kernel pve1)
+    old=$(read_kernel pve1)
     show rolling-update start lab --settle-seconds 1 --yes 2>&1 | tee "$demo/rolling-update.log" |
         grep --line-buffered -E '^$| nannyctl | Updating | Migrating | has rebooted| pass as before|^Rolling update ' ||
         stop "The rolling update did not complete: $(tail -n 5 "$demo/rolling-update.log")"
 
-    for host in pve1 pve2 pve3; do [[ $(read_kernel "$host") != "$kernel" ]] || stop "$host still runs kernel $kernel."; done
+    new=$(read_kernel pve1)
+    [[ $new != "$old" && $(read_kernel pve2) == "$new" && $(read_kernel pve3) == "$new" ]] || stop "Not all nodes run the new kernel."
+    confirm "All nodes run kernel $new instead of $old."
+    while read -r vmid _ host _; do
+        has_logged_task "$host" vzmigrate "$vmid" || stop "Container $vmid has not migrated away from $host."
+    done <<<"$places"
     [[ $(list_containers) == "$places" ]] || stop "Not all containers run on their own node again: $(list_containers)"
-    confirm "All nodes run kernel $(read_kernel pve1) instead of $kernel, and each container runs on its own node again."
+    confirm "Each container has migrated, and runs on its own node again."
     votes=$(lab_verb referee) || stop "The cluster lost quorum: $votes"
     confirm "Quorum held. The fewest votes online were $(sed -n 's/^minimum online votes: //p' <<<"$votes")."
 }

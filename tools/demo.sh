@@ -53,10 +53,11 @@ demo_command() {
         return
     fi
     trap - EXIT
-    chapter "The demo is still running" "Three containers have updates left for you to install, and History shows what you have just seen."
+    local ctl_folder=${ctl[0]%/*}
+    chapter "The demo is still running" "The other containers have updates for you to install, and History shows what has happened."
     cat <<END
 
-Use the terminal:  alias nannyctl=${ctl[*]@Q}; nannyctl login --server $url
+Use the terminal:  PATH=${ctl_folder@Q}:\$PATH; nannyctl login --server $url
 Remove the demo:   ./nanny demo --stop
 
 Sign in as admin, with the password $password
@@ -187,7 +188,7 @@ demo_setup() {
     quietly demo_ctl setup --time-zone UTC --when "$(LC_ALL=C date -u -d '+84 hours' '+%A %H:00')" --yes
     quietly demo_ctl protection set default --look-again 0
     echo "The server has the recommended setup, except that it doesn't repeat health checks after two minutes."
-    echo 'Lines that begin with "Verified" check each result without asking NannyOrleans.'
+    echo 'Lines that begin with "Verified" check each result independently of NannyOrleans.'
 }
 
 demo_ctl() { NANNY_URL=$url NANNY_TOKEN=$token "${ctl[@]}" "$@"; }

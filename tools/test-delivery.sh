@@ -70,11 +70,11 @@ test_demo() {
 # block MARK PAGE: the fenced block of the page that follows this comment.
 block() { sed -n "/^<!-- $1 -->\$/,/^\`\`\`\$/p" "$2" | sed '/^<!--/d; /^```/d'; }
 
-# Removes what differs from run to run: ids, times, the number of orders, and nannyctl's lines of progress.
+# Removes what differs from run to run: ids, times, the number of orders, the failed checks, and lines of progress.
 same_for_all() {
     sed -E '
-        s/^(shop: Update rolled back).*/\1/; t
-        /^(shop|web-server-01): /d
+        s/^(shop: Update rolled back:).* (Its clients were kept out)/\1 \2/
+        /^(shop|web-server-01): (The guest is isolated|step [0-9])/d
         s/^[0-9]{2}:[0-9]{2}:[0-9]{2}  /TIME/
         s/\b([0-9A-HJKMNP-TV-Z]{26}|c[0-9a-f]{16})\b/ID/g
         s/[0-9]+ (orders|attempts)/N \1/g

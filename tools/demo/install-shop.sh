@@ -33,7 +33,10 @@ printf 'Label: Shop vendor\nSuite: stable\nDate: %s\nSHA256:\n %.64s %s Packages
 printf 'deb [trusted=yes] copy:%s ./\n' /srv/vendor /srv/security >/etc/apt/sources.list
 rm -r "$package"
 
-until systemctl is-system-running --wait 2>/dev/null | grep -qE 'running|degraded'; do sleep 0.2; done
+if ! timeout 300 sh -c 'until systemctl is-system-running --wait 2>/dev/null | grep -qE "running|degraded"; do sleep 0.2; done'; then
+    echo "The shop's container has not booted within five minutes." >&2
+    exit 1
+fi
 
 # A timer's job would make the update wait for it. The two units can't work in a container.
 # shellcheck disable=SC2046 # names of units
