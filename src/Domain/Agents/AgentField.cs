@@ -61,6 +61,7 @@ internal sealed record AgentField(FieldKind Kind, Func<AgentRow, object?> Read)
         ["swap_used_bytes"] = Number(row => row.SwapUsedBytes),
         ["disk_bytes"] = Number(row => row.DiskBytes),
         ["disk_used_bytes"] = Number(row => row.DiskUsedBytes),
+        ["root_disk_bytes"] = Number(row => row.RootDiskBytes),
         ["network_in_per_second"] = Number(row => row.NetworkInPerSecond),
         ["network_out_per_second"] = Number(row => row.NetworkOutPerSecond),
         ["uptime_seconds"] = Number(row => row.UptimeSeconds),
@@ -112,7 +113,7 @@ internal sealed record AgentField(FieldKind Kind, Func<AgentRow, object?> Read)
     public static readonly IReadOnlySet<string> Measured = new HashSet<string>(StringComparer.Ordinal)
     {
         "last_seen", "cores", "cpu_percent", "memory_bytes", "memory_used_bytes", "swap_bytes", "swap_used_bytes", "disk_bytes",
-        "disk_used_bytes", "network_in_per_second", "network_out_per_second", "uptime_seconds", "load1",
+        "disk_used_bytes", "root_disk_bytes", "network_in_per_second", "network_out_per_second", "uptime_seconds", "load1",
     };
 
     /// <summary>Orders two known values of one field. Of texts those that are numbers come first, by size.</summary>

@@ -86,6 +86,9 @@ public abstract record AgentRow
     /// <summary>Disk space used, bytes; null when not measured lately.</summary>
     public long? DiskUsedBytes { get; init; }
 
+    /// <summary>Size of the root file system, on which the used space is measured, bytes; null when not measured lately.</summary>
+    public long? RootDiskBytes { get; init; }
+
     /// <summary>Bytes a second received; null when not measured lately.</summary>
     public double? NetworkInPerSecond { get; init; }
 
@@ -304,6 +307,7 @@ public abstract record AgentRow
             SwapUsedBytes = metrics?.Swap?.UsedBytes,
             DiskBytes = root?.TotalBytes,
             DiskUsedBytes = root?.UsedBytes,
+            RootDiskBytes = root?.TotalBytes,
             NetworkInPerSecond = metrics?.NetworkInPerSecond,
             NetworkOutPerSecond = metrics?.NetworkOutPerSecond,
             UptimeSeconds = metrics?.UptimeSeconds,

@@ -136,6 +136,7 @@ public sealed record GuestRow : AgentRow
             SwapUsedBytes = metrics?.Swap?.UsedBytes,
             DiskBytes = Totals.DiskBytes(seen),
             DiskUsedBytes = metrics?.Disk?.UsedBytes,
+            RootDiskBytes = metrics?.Disk?.TotalBytes,
             NetworkInPerSecond = metrics?.NetworkInPerSecond,
             NetworkOutPerSecond = metrics?.NetworkOutPerSecond,
             UptimeSeconds = guest.UptimeSeconds,

@@ -59,6 +59,8 @@ public sealed class ClusterTests(SharedServer shared)
         Has(row, ("guest_count", 4), ("running_containers", 2), ("running_vms", 0), ("cores", 8), ("cpu_percent", 50), ("memory_bytes", 64 * GiB), ("memory_used_bytes", 16 * GiB), ("disk_bytes", 100 * GiB), ("load1", 4));
         var guestRow = (await shared.Admin.Get($"/api/agents/{Some.GuestId(one, web)}")).Is(200).Json;
         Has(guestRow, ("cores", 2), ("cpu_percent", 25), ("memory_bytes", 2 * GiB), ("memory_used_bytes", GiB), ("disk_bytes", 8 * GiB), ("disk_used_bytes", 3 * GiB));
+        Has(row, ("root_disk_bytes", 100 * GiB));
+        Has(guestRow, ("root_disk_bytes", 8 * GiB));
         Assert.Equal([Some.GuestId(one, web), Some.GuestId(one, db)], (await shared.Admin.Get($"/api/agents?filter=cpu_percent>=25%26%26proxmox_parent_host=='{one.Id}'%26%26proxmox_role=='guest'")).Is(200).Json.EnumerateArray().Select(Id));
 
         // A host that falls silent takes its use out of the sums and leaves what it has.

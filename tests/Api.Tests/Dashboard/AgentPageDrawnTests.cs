@@ -30,6 +30,27 @@ public sealed class AgentPageDrawnTests
         Assert.Equal(isSaid, page.Contains("Its operating system (Odd Linux 3) was not recognised", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task A_large_data_volume_does_not_hide_a_full_root_disk()
+    {
+        const string Id = "c0123456789abcdef-lxc-100";
+        const string Row = $$"""
+            {"id":"{{Id}}","name":"photos","os_type":"linux","status":"running","proxmox_role":"guest","proxmox_type":"lxc",
+            "proxmox_vmid":"100","tags":[],"template":false,"disk_bytes":9000,"disk_used_bytes":90,"root_disk_bytes":100}
+            """;
+        var client = new SaidClient(path => path switch
+        {
+            $"/api/agents/{Id}" => new(200, Encoding.UTF8.GetBytes(Row)),
+            _ when path.Contains("/metrics", StringComparison.Ordinal) => new(404, []),
+            _ => new(200, "[]"u8.ToArray()),
+        });
+        await using var pages = DrawnPages.With(client);
+
+        var page = WebUtility.HtmlDecode(await pages.Draw<AgentDetails>(new Dictionary<string, object?> { ["Id"] = Id }));
+
+        Assert.Matches(@"disk 90\s% full", page);
+    }
+
     [Theory]
     [InlineData("[]", "Nothing has to be done.")]
     [InlineData("""["Advisories are off."]""", "The checks have found nothing to do. Advisories are off.")]
