@@ -73,7 +73,7 @@ internal static class ScheduleCommands
             throw new CtlFailure($"{name} was not started.");
         }
 
-        return await call.Do(HttpMethod.Post, $"{path}/runs", $"{name} has started. nannyctl schedule show says how far it is.");
+        return await call.Do(HttpMethod.Post, $"{path}/runs", $"{name} has started. To see its progress: nannyctl schedule show {name}");
     }
 
     private static async Task<string?> Subscribe(Invocation call)
