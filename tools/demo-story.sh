@@ -38,8 +38,8 @@ demo_container_update() {
 
 demo_bad_update() {
     local client acknowledged missing
-    chapter "3. A bad update is undone" \
-        "A client keeps sending orders to the shop. Version 2.0.0 of the shop will destroy its data, and then crash."
+    chapter "3. A bad update is rolled back" \
+        "A client keeps sending orders to the shop. Version 2.0.0 will destroy its data and crash, so this update is meant to fail."
     if ! has_real_containers; then
         echo "This step needs a real container. To see it, run the demo as root."
         return

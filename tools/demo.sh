@@ -57,8 +57,10 @@ demo_command() {
     chapter "The demo is still running" "The other containers have updates for you to install, and History shows what has happened."
     cat <<END
 
-Use the terminal:  PATH=${ctl_folder@Q}:\$PATH; nannyctl login --server $url
-Remove the demo:   ./nanny demo --stop
+To use nannyctl yourself, run this and confirm its code in the browser:
+  PATH=${ctl_folder@Q}:\$PATH
+  nannyctl login --server $url
+To remove the demo: ./nanny demo --stop
 
 Sign in as admin, with the password $password
 ${bold}The dashboard is at $url${plain}
