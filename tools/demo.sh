@@ -101,7 +101,7 @@ demo_build() {
 
 demo_lab() {
     local vmid shop=''
-    if [[ $EUID -eq 0 ]]; then shop='packages=ca-certificates,postgresql-client'; fi # the base system "template", which has systemd
+    if has_real_containers; then shop='packages=ca-certificates,postgresql-client'; fi # the base system "template", which has systemd
     cat >"$demo/plan" <<END
 host 1 pve1 10.99.0.11
 host 2 pve2 10.99.0.12
@@ -197,7 +197,7 @@ demo_ctl() { NANNY_URL=$url NANNY_TOKEN=$token "${ctl[@]}" "$@"; }
 
 lab_verb() { "${lab[@]}" "$@" --dir "$demo/lab"; }
 
-has_real_containers() { [[ -d $demo/lab/lxc/100 ]]; }
+has_real_containers() { [[ $EUID -eq 0 ]] && command -v lxc-start >/dev/null; }
 
 # in_container VMID COMMAND...: runs a command in a real container, without the agent.
 in_container() { lxc-attach -P "$demo/lab/lxc" -n "$1" -- "${@:2}"; }
