@@ -102,13 +102,17 @@ internal sealed partial class FleetSurvey : RecurringService
 
     protected override TimeSpan Period => period;
 
+    /// <summary>Surveys a large fleet less often. The limit is for a pass that only took long because the server was suspended.</summary>
+    internal static TimeSpan ChoosePeriod(TimeSpan lastPass) =>
+        TimeSpan.FromTicks(Math.Clamp(Rest * lastPass.Ticks, Shortest.Ticks, Longest.Ticks));
+
     protected override async Task Pass(CancellationToken stopping)
     {
         var began = Clock.GetTimestamp();
         var ofFleet = await LookAtFleet(stopping);
         var ofWork = await LookAtWork(stopping);
         var ofHoles = await LookAtHoles();
-        period = TimeSpan.FromTicks(Math.Max(Shortest.Ticks, Rest * Clock.GetElapsedTime(began).Ticks)); // a large fleet less often
+        period = ChoosePeriod(Clock.GetElapsedTime(began));
         fleet = new(Clock.GetTimestamp(), 3 * period, ofFleet);
         work = new(Clock.GetTimestamp(), 3 * period, ofWork);
         findings = new(Clock.GetTimestamp(), 3 * period, ofHoles);
@@ -270,6 +274,7 @@ internal sealed partial class FleetSurvey : RecurringService
     private const int AtOnce = 100;
     private const int Rest = 20;
     private static readonly TimeSpan Shortest = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
 
     private sealed record Figures(long At, TimeSpan Good, IReadOnlyList<Figure> All);
 

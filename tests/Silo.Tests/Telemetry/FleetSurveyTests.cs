@@ -19,6 +19,13 @@ namespace NannyOrleans.Silo.Tests.Telemetry;
 
 public sealed class FleetSurveyTests
 {
+    [Theory]
+    [InlineData(0, 15)]
+    [InlineData(6, 120)]
+    [InlineData(3 * 86_400, 3600)] // twenty times as long is more than a timer accepts, which would stop the server
+    public void A_slow_survey_is_repeated_less_often_but_at_least_hourly(int passSeconds, int periodSeconds) =>
+        Assert.Equal(TimeSpan.FromSeconds(periodSeconds), FleetSurvey.ChoosePeriod(TimeSpan.FromSeconds(passSeconds)));
+
     [Fact]
     public async Task What_is_silent_waits_or_has_halted_is_counted_and_what_is_old_is_not_shown()
     {
