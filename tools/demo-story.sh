@@ -29,7 +29,8 @@ demo_container_update() {
     before=$(list_versions)
     show install web-server-01 --yes || stop "The update has failed."
 
-    [[ $(list_versions) == "$offered" && $offered != "$before" ]] || stop "The installed versions differ from those that apt offered: $offered"
+    [[ $(list_versions) == "$offered" && $offered != "$before" ]] ||
+        stop "The installed versions differ from those that apt offered: $offered"
     changes=$(join <(echo "$before") <(echo "$offered") | awk '{ printf "%s%s %s → %s", (NR > 1 ? ", " : ""), $1, $2, $3 }')
     confirm "dpkg in the container has $changes."
     has_logged_task pve1 vzsnapshot 100 || stop "The container got no snapshot."

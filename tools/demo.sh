@@ -199,8 +199,8 @@ lab_verb() { "${lab[@]}" "$@" --dir "$demo/lab"; }
 
 has_real_containers() { [[ $EUID -eq 0 ]] && command -v lxc-start >/dev/null; }
 
-# in_container VMID COMMAND...: runs a command in a real container, without the agent.
-in_container() { lxc-attach -P "$demo/lab/lxc" -n "$1" -- "${@:2}"; }
+# in_container VMID COMMAND...: runs a command in a real container, without the agent. It lacks this machine's TMPDIR.
+in_container() { lxc-attach --clear-env -P "$demo/lab/lxc" -n "$1" -- "${@:2}"; }
 
 # quietly COMMAND...: only shows the output of a command if it fails, which ends the demo.
 quietly() { "$@" >"$demo/step.log" 2>&1 || stop "$(<"$demo/step.log")"; }
