@@ -4,6 +4,13 @@ set -eu
 umask 022
 export PATH=/usr/sbin:/usr/bin
 program=$1
+
+# The boot mounts a new /tmp.
+if ! timeout 300 sh -c 'until systemctl is-system-running --wait 2>/dev/null | grep -qE "running|degraded"; do sleep 0.2; done'; then
+    echo "The shop's container has not booted within five minutes." >&2
+    exit 1
+fi
+
 package=$(mktemp -d)
 chmod 755 "$package"
 mkdir -p /srv/vendor "$package/DEBIAN" "$package/usr/bin" "$package/usr/lib/systemd/system"
@@ -32,11 +39,6 @@ printf 'Label: Shop vendor\nSuite: stable\nDate: %s\nSHA256:\n %.64s %s Packages
     "$(date -Ru)" "$(sha256sum Packages)" "$(stat -c %s Packages)" >Release
 printf 'deb [trusted=yes] copy:%s ./\n' /srv/vendor /srv/security >/etc/apt/sources.list
 rm -r "$package"
-
-if ! timeout 300 sh -c 'until systemctl is-system-running --wait 2>/dev/null | grep -qE "running|degraded"; do sleep 0.2; done'; then
-    echo "The shop's container has not booted within five minutes." >&2
-    exit 1
-fi
 
 # A timer's job would make the update wait for it. The two units can't work in a container.
 # shellcheck disable=SC2046 # names of units
