@@ -74,7 +74,7 @@ block() { sed -n "/^<!-- $1 -->\$/,/^\`\`\`\$/p" "$2" | sed '/^<!--/d; /^```/d';
 same_for_all() {
     sed -E '
         s/^(shop: Update rolled back:).* (Its clients were kept out)/\1 \2/
-        /^(shop|web-server-01): (The guest is isolated|step [0-9])/d
+        /^(Checking|Installing updates on) 1 machine/,/^╭/{ /^[a-z0-9-]+: /d }
         s/^[0-9]{2}:[0-9]{2}:[0-9]{2}  /TIME/
         s/\b([0-9A-HJKMNP-TV-Z]{26}|c[0-9a-f]{16})\b/ID/g
         s/[0-9]+ (orders|attempts)/N \1/g
