@@ -203,7 +203,7 @@ internal static partial class RunCommand
             WatchesOnly = config.WatchOnly,
         };
         var sampler = new MetricsSampler(host, node, config.MetricsInterval, clock);
-        var metrics = new MetricsReports(sampler.Sample, config.MetricsInterval, clock, loggers.CreateLogger<MetricsReports>());
+        using var metrics = new MetricsReports(sampler.Sample, config.MetricsInterval, clock, loggers.CreateLogger<MetricsReports>());
         var watch = WatchOf(host, config, credentials.Node, isMachine: node is null, clock, loggers.CreateLogger<ServerWatch>());
         var session = new HubSession(servers, tokens, inventories, metrics, jobs, config.GuestDiscoveryInterval, clock, loggers)
         {

@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Metrics;
 
 namespace NannyOrleans.Agent.Metrics;
@@ -9,8 +11,11 @@ namespace NannyOrleans.Agent.Metrics;
 /// <param name="clock">Waits.</param>
 /// <param name="logger">Hears of each trouble when it begins, not each time.</param>
 internal sealed partial class MetricsReports(Func<CancellationToken, Task<NodeMetrics>> sample, TimeSpan interval, TimeProvider clock, ILogger logger)
+    : IDisposable
 {
+    private readonly SemaphoreSlim sampling = new(1);
     private HashSet<string> known = new(StringComparer.Ordinal);
+    private HashSet<Vmid> notRunning = [];
 
     /// <summary>Runs until cancelled.</summary>
     public async Task Run(Func<NodeMetrics, CancellationToken, Task> send, CancellationToken cancellationToken)
@@ -19,7 +24,7 @@ internal sealed partial class MetricsReports(Func<CancellationToken, Task<NodeMe
         var wait = interval < UntilSecond ? interval : UntilSecond;
         for (var samples = 1L; ; samples++)
         {
-            await Report(send, cancellationToken);
+            await ReportIf(() => true, send, cancellationToken);
             if (samples % SamplesBetweenCollections is 2)
             {
                 // A host's memory is its guests'. Idle as it is, the collector would not look for days at what connecting and the
@@ -32,6 +37,33 @@ internal sealed partial class MetricsReports(Func<CancellationToken, Task<NodeMe
         }
     }
 
+    /// <summary>
+    /// Sends another sample if the last one didn't find this guest running. The server takes a guest's status from the last sample, so one
+    /// from the middle of a reboot or rollback would make it refuse work on that guest until the next.
+    /// </summary>
+    public Task RefreshStatus(Vmid guest, Func<NodeMetrics, CancellationToken, Task> send, CancellationToken cancellationToken) =>
+        ReportIf(() => notRunning.Contains(guest), send, cancellationToken);
+
+    /// <inheritdoc/>
+    public void Dispose() => sampling.Dispose();
+
+    // A sample that is under way is sent first, because it may be the outdated one.
+    private async Task ReportIf(Func<bool> isNeeded, Func<NodeMetrics, CancellationToken, Task> send, CancellationToken cancellationToken)
+    {
+        await sampling.WaitAsync(cancellationToken);
+        try
+        {
+            if (isNeeded())
+            {
+                await Report(send, cancellationToken);
+            }
+        }
+        finally
+        {
+            sampling.Release();
+        }
+    }
+
     private async Task Report(Func<NodeMetrics, CancellationToken, Task> send, CancellationToken cancellationToken)
     {
         try
@@ -39,6 +71,7 @@ internal sealed partial class MetricsReports(Func<CancellationToken, Task<NodeMe
             var taken = await sample(cancellationToken);
             Say(taken.Problems ?? []);
             await send(taken, cancellationToken);
+            notRunning = [.. (taken.Guests ?? []).Where(guest => guest.Status is not GuestStatus.Running).Select(guest => guest.Vmid)];
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {

@@ -355,6 +355,11 @@ internal sealed partial class HubSession(
             return;
         }
 
+        if (report.Outcome.IsFinal() && jobs.FindGuest(report.Id) is { } guest)
+        {
+            await metrics.RefreshStatus(guest, (sample, stop) => SendMetrics(connection, sample, stop), cancellationToken);
+        }
+
         await Invoke(connection, AgentHub.ReportJob, await jobs.WithPlace(report, cancellationToken), cancellationToken);
         if (report.Outcome.IsFinal() && jobs.GuestWorkedOn(report.Id) is { } vmid)
         {

@@ -173,7 +173,7 @@ public sealed class HubSessionTests : IAsyncLifetime
         var jobs = new JobRuntime(new(host.Host, clock), handler, clock, NullLogger.Instance);
         var config = new AgentConfig([server.Url], null, TimeSpan.FromHours(1), TimeSpan.FromHours(1));
         var inventories = new InventoryReports(new InventoryCollector(host.Host, credentials.Node, new(Eventually.Limit), config, "0.0.0", failed));
-        var metrics = new MetricsReports(_ => throw new IOException("no figures"), TimeSpan.FromHours(1), clock, NullLogger.Instance);
+        using var metrics = new MetricsReports(_ => throw new IOException("no figures"), TimeSpan.FromHours(1), clock, NullLogger.Instance);
         var running = new HubSession(server.Servers(http), tokens, inventories, metrics, jobs, TimeSpan.FromHours(1), clock, NullLoggerFactory.Instance).Run(stopping.Token);
 
         await Eventually.Until(() => failed.Calls > 0, "the inventory's failure");
@@ -222,6 +222,28 @@ public sealed class HubSessionTests : IAsyncLifetime
 
         // This host has no /proc/stat. That is said when it begins, not with each sample.
         Assert.Equal(2, agent.Error.Split("/proc/stat cannot be read").Length);
+    }
+
+    [Fact]
+    public async Task A_guest_that_was_sampled_while_it_was_down_is_sampled_again_before_the_end_of_its_job_is_reported()
+    {
+        host.WriteFacts();
+        host.Container(100);
+        host.Runs();
+        File.AppendAllText(Path.Combine(host.Directory, "etc/nannyagent/config.yml"), "metrics_interval: 3600\n");
+        await using var agent = RunningAgent.On(host);
+        await server.NextMetrics();
+        Assert.Equal(GuestStatus.Stopped, Assert.Single((await server.NextMetrics()).Guests!).Status);
+
+        host.Runs(100);
+        await server.Send(Ended(1));
+        await server.NextReport("the end of the job");
+        Assert.True(server.Metrics.Reader.TryRead(out var sample), "No sample came before the report.");
+        Assert.Equal(GuestStatus.Running, Assert.Single(sample.Guests!).Status);
+
+        await server.Send(Ended(2));
+        await server.NextReport("the end of the next job");
+        Assert.False(server.Metrics.Reader.TryPeek(out _), "A guest that is known to run was sampled again.");
     }
 
     [Fact]
