@@ -237,21 +237,23 @@ public sealed class LargeFleetTests : IAsyncLifetime
     {
         await AddEmptyClusters(SearchRound.MostSearchedWhole);
         await fleet.SearchForAlerts();
+
+        // The clock goes on during the first search. On a slow machine, many clusters are due again after it.
+        await fleet.PassWhenIdle(InProcessFleet.Step);
         var agent = fleet.Agents[0];
         var began = fleet.Now;
         fleet.Reads.Calls.Clear();
 
         agent.Host.Says = report => report with { Storages = [new("tank", "zfspool", [], false, "available", 1, 100, "DEGRADED")] };
         await agent.Connect();
+        await fleet.PassWhenIdle(3 * InProcessFleet.Step);
         var alert = Assert.Single(await fleet.OpenAlerts("storage-health"));
-        await fleet.Pass(3 * InProcessFleet.Step);
+        await fleet.PassWhenIdle(3 * InProcessFleet.Step);
         var later = Assert.Single(await fleet.OpenAlerts("storage-health"));
 
         Assert.Equal(first, alert.Cluster);
         Assert.Equal((alert.Id, 0), (later.Id, later.Returns));
         Assert.InRange(fleet.Now - began, TimeSpan.Zero, 6 * InProcessFleet.Step);
-
-        // The clock goes on during the first search. On a slow machine, many clusters are due again after it.
         Assert.InRange(fleet.Reads.Calls.Distinct().Count(call => call.Method is "View"), 1, SearchRound.MostSearchedWhole);
     }
 

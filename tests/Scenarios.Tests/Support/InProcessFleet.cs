@@ -152,6 +152,20 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
         }
     }
 
+    /// <summary>Lets time pass, but stops the clock until each second's work is done. No call may wait for the clock meanwhile.</summary>
+    public async Task PassWhenIdle(TimeSpan time)
+    {
+        var end = Now + time;
+        await AwaitIdle();
+        while (Now < end)
+        {
+            await TakeStep();
+            await AwaitIdle();
+        }
+
+        Task AwaitIdle() => Waiting.Until(activity.StaysQuiet, isQuiet => isQuiet && ticking.IsCompleted, "the silo to be idle");
+    }
+
     /// <summary>Jumps to a later time, at which all hosts report.</summary>
     public async Task SetClockTo(DateTimeOffset time)
     {
