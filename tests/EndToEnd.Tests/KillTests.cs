@@ -58,6 +58,27 @@ public sealed class KillTests(Cluster cluster)
         await Waiting.Until(() => Task.FromResult(Journal(id, "reported")), isThere => isThere, "the agent to know that the server has the result");
     }
 
+    [Long]
+    [Fact]
+    public async Task A_job_that_ends_while_the_server_is_down_has_its_result_when_the_server_is_back()
+    {
+        Cluster.NeedContainers();
+        await using var package = new HeldPackage(cluster.Lab, Guest, $"2.{Interlocked.Increment(ref versions)}");
+        await package.Serve("true", ["end"]);
+        var id = await cluster.Server.StartPatch($"lxc-{Guest}", "apply", "lab-*");
+        await package.Reached("end");
+
+        await cluster.Server.Restart(whileDown: async () =>
+        {
+            await package.Release("end");
+            await Waiting.Until(() => Task.FromResult(Journal(id, "end.json")), isThere => isThere, "the job's end in the journal");
+        });
+
+        var operation = await cluster.Server.Operation(id, "succeeded", "failed", "interrupted");
+        Assert.True((string?)operation["status"] is "succeeded", operation.ToJsonString());
+        Assert.Equal(1, await package.Upgrades());
+    }
+
     private async Task ReachAndKill(string victim, string point, string id, HeldPackage package)
     {
         switch (point)

@@ -69,21 +69,6 @@ public sealed class PatchingTests(Cluster cluster)
 
     [Long]
     [Fact]
-    public async Task A_job_that_ends_while_the_server_is_down_has_its_result_when_the_server_is_back()
-    {
-        Cluster.NeedContainers();
-        await cluster.Lab.Inside(105, "sh", "-c", "echo 2 > /etc/lab-slow.seconds");
-        var id = await cluster.Server.StartPatch("lxc-105", "apply");
-        await cluster.Server.Operation(id, "running");
-        await cluster.Server.Restart(whileDown: () => Waiting.Until(
-            () => cluster.Lab.Inside(105, "dpkg-query", "-W", "-f", "${Version} ${db:Status-Status}", "lab-slow"), slow => slow is "1.1 installed", "the container to be patched"));
-        var operation = await cluster.Server.Operation(id, "succeeded", "failed", "interrupted");
-        Assert.True((string?)operation["status"] is "succeeded", operation.ToJsonString());
-        Assert.Equal(1, await cluster.Lab.Upgrades(105, "lab-slow"));
-    }
-
-    [Long]
-    [Fact]
     public async Task An_agent_killed_in_the_middle_of_a_job_finds_it_again_and_it_ran_once()
     {
         Cluster.NeedContainers();
