@@ -25,24 +25,28 @@ public sealed class SnapshotTests(ProtectionLab lab)
     public async Task A_backup_stands_in_for_a_snapshot_and_only_a_verified_one_is_used_again()
     {
         var vmid = await lab.Guest("local", breaks: null);
+        var offers = 0;
         Assert.Contains("(dir) can't take snapshots", $"{(await lab.Server.Get($"/api/protections/{vmid}"))["no_snapshot"]}");
         var first = await Backup("""{"method":"snapshot-or-backup","storage":"nas"}""");
         Assert.StartsWith("nas:backup/", first);
         Assert.Equal(await Backup("""{"method":"backup","storage":"pbs"}"""), await Backup("""{"method":"backup"}"""));
         Assert.Equal(2, lab.Tasks("vzdump", vmid));
-        await lab.OfferUpdate(vmid);
+        await OfferAnotherUpdate();
         var last = (await lab.Ends(lab.Start(vmid, """{"method":"backup","storage":"nas","keep_backups":1}"""), null))["evidence"]!;
         var listed = await lab.Lab.OnHost("pve1", "pvesm", "list", "nas");
         Assert.Contains($"{last["backup"]!["name"]}", listed);
         Assert.DoesNotContain(first, listed);
         Assert.Equal([first], PatchingTests.Texts(last["removed_backups"]));
         Assert.Equal(3, lab.Tasks("vzdump", vmid));
-        await lab.OfferUpdate(vmid);
+        await OfferAnotherUpdate();
         await lab.Ends(lab.Start(vmid, """{"method":"backup","storage":"local"}"""), "no-protection");
+
+        // Offering the same package again would look like the owner's downgrade, so it would be held and nothing would be backed up.
+        Task OfferAnotherUpdate() => lab.OfferUpdateOf(vmid, $"extra{++offers}");
 
         async Task<string> Backup(string protection)
         {
-            await lab.OfferUpdate(vmid);
+            await OfferAnotherUpdate();
             return $"{(await lab.Ends(lab.Start(vmid, protection), null))["evidence"]!["backup"]!["name"]}";
         }
     }
