@@ -82,7 +82,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         };
         await fleet.ConnectHosts();
         var other = new MemberReport(new("other", "server") { Macs = isDatabase ? [] : [Mac] }, "1", isDatabase ? ["192.0.2.82"] : []);
-        await fleet.Grains.Servers().Report(other);
+        await AddServer(other);
 
         await fleet.End(await fleet.Install("web"));
 
@@ -99,7 +99,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         await fleet.AddAgentInside(vm);
         fleet.Agents[^1].Host.Says = report => report with { Host = report.Host! with { Macs = [Mac] } };
         await Upgrade();
-        await fleet.Grains.Servers().Report(new(new("other", "server") { Macs = [Mac] }, "1", []));
+        await AddServer(new(new("other", "server") { Macs = [Mac] }, "1", []));
 
         await fleet.End(await fleet.Install($"{vm.Vmid}"));
 
@@ -291,6 +291,14 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         }
 
         await fleet.ConnectHosts();
+    }
+
+    // This silo is on SQLite, so each of its own reports drops other servers. After the first, none comes until the clock moves.
+    private async Task AddServer(MemberReport report)
+    {
+        var servers = fleet.Grains.Servers();
+        await Waiting.Until(servers.List, members => members.Count > 0, "the silo's first report");
+        await servers.Report(report);
     }
 
     private async Task Break()
