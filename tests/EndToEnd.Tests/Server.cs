@@ -180,12 +180,12 @@ internal sealed class Server : IAsyncDisposable
         Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
     }
 
-    /// <summary>Waits until this many hosts are online and this many containers run whose systems are known.</summary>
+    /// <summary>Waits until this many hosts have listed their guests and this many containers run whose systems are known.</summary>
     public Task Knows(int hosts, int containers) => Until(
         () => Get("/api/agents"),
-        rows => rows.AsArray().Count(row => (string?)row!["proxmox_role"] is "host" && (string?)row["status"] is "online") == hosts
+        rows => rows.AsArray().Count(row => HasListedGuests(row!)) == hosts
             && rows.AsArray().Count(row => (string?)row!["status"] is "running" && row["os"] is not null && row["problem"] is null) == containers,
-        "all hosts and their running containers' systems");
+        "all hosts, their guests and their running containers' systems");
 
     /// <summary>Asks until the answer is the awaited one.</summary>
     public Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor, TimeSpan? atMost = null) =>
@@ -196,6 +196,10 @@ internal sealed class Server : IAsyncDisposable
         Client.Dispose();
         return IsRunning ? process.DisposeAsync() : ValueTask.CompletedTask;
     }
+
+    // A host is online as soon as its agent connects. Its guests are unknown until the first inventory, even the stopped ones.
+    private static bool HasListedGuests(JsonNode row) =>
+        (string?)row["proxmox_role"] is "host" && (string?)row["status"] is "online" && row["guest_count"] is not null;
 
     private static async Task<string> Started(Task<(int Status, JsonNode Body)> patch)
     {
