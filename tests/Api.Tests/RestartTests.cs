@@ -158,7 +158,10 @@ public sealed class RestartTests(RestartedServer shared) : IClassFixture<Restart
         await Start();
         await using var host = await HostPeer.Register(admin, Some.Cluster());
         await using var machine = await HostPeer.Register(admin, Some.Outside(), "box");
-        var (container, vm, gone) = (Some.Container(), Some.Machine(), Some.Container());
+
+        // After it is renamed, the container is recognised by its MAC address.
+        var container = Some.Container() with { Networks = [new("net0", "bc:24:11:00:00:01", null, null)] };
+        var (vm, gone) = (Some.Machine(), Some.Container());
         await host.Connect(server.Url);
         await host.ReportInventory(Some.Placed(host, container, vm, gone));
         await host.ReportInventory(Some.Placed(host, container, vm) with { Fingerprint = "f1" });
