@@ -75,10 +75,10 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
         var failed = await Order("apply");
         await host.Report(new(failed.Id, JobOutcome.Failed, "no") { Code = "no-space", StartedAt = DateTimeOffset.UtcNow });
         await host.ReportInventory(Some.Healthy(host, web));
-        await host.Report(Some.Success(await host.NextJob()));
+        await host.Report(FindOtherUpdate(await host.NextJob()));
         Assert.Equal(failed.Id.Value, (await admin.Get($"/api/agents/{web.Name}")).Text("update_operation"));
         Assert.Equal("1", (await admin.Get("/api/agents?filter=update_failure=='no-space'")).Header("X-Total-Count"));
-        await host.Report(Some.Success(await Order("dry-run")));
+        await host.Report(FindOtherUpdate(await Order("dry-run")));
         Assert.Equal("0", (await admin.Get("/api/agents?filter=update_failure=='no-space'")).Header("X-Total-Count"));
 
         // One report is enough for more containers than are checked at once.
@@ -95,6 +95,15 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
             (await admin.PostLikeCurl("/api/patches", Some.Order(web.Name, mode))).Is(202);
             return await host.NextJob();
         }
+
+        // If a check listed nginx again, the server would conclude that the owner had undone its update.
+        static JobReport FindOtherUpdate(PatchGuest check) => Some.Success(check) with
+        {
+            StandardOutput = """
+                {"mode":"dry-run","packages":[{"name":"curl","from":"8.14.0","to":"8.14.1","security":false,"origin":null}],
+                "kept_back":[],"held":[],"removed":[],"failed":[],"reboot_required":false,"warnings":[]}
+                """.ReplaceLineEndings(string.Empty),
+        };
     }
 
     [Fact]
