@@ -20,6 +20,8 @@ public sealed class HealthWatchTests
     private static readonly string Proxy = Old + "@remote-backend\n";
     private static readonly string Names = "@dns\t\tsettings\t192.0.2.53\n";
     private static readonly string NoNames = "@dns\tmirror.example is not resolved\tsettings\t192.0.2.53\n";
+    private static readonly string OwnAddress = "@address\t192.0.2.53\tstatic\n";
+    private static readonly string DnsServer = Unit(run: "old") + Port(53);
 
     private static readonly string Engine = "@engine\t\t100/1\n";
     private static readonly string NewEngine = "@engine\t\t200/9\n";
@@ -84,6 +86,17 @@ public sealed class HealthWatchTests
         { "a fixed port becomes another", Old, Unit(age: 60) + Port(8081), "doubt" },
         { "the name server is away", Old + Names, Old + NoNames, "doubt" },
         { "a unit fails while it is away", Old + Names, Unit("failed", "exit-code") + NoNames, "doubt" },
+        { "it fails in the guest with that address", Old + OwnAddress + Names, Unit("failed") + OwnAddress + NoNames, "evidence" },
+        { "only that guest's lookups fail", Old + OwnAddress + Names, Old + OwnAddress + NoNames, "doubt" },
+        { "a DNS server that the router forwards to fails", DnsServer + Names, Unit("failed", "exit-code") + NoNames, "evidence" },
+        {
+            "that server keeps running, and the router is away", DnsServer + Unit(id: "app.service", run: "old") + Names,
+            DnsServer + Unit("failed", id: "app.service") + NoNames, "doubt"
+        },
+        {
+            "systemd-resolved fails", Unit(id: "systemd-resolved.service", run: "old") + Names,
+            Unit("failed", id: "systemd-resolved.service") + NoNames, "evidence"
+        },
         { "the update changes the name server", Old + Names, Old + NoNames.Replace("settings", "others", StringComparison.Ordinal), "evidence" },
         { "a lease ends", "@route\tdhcp\n", string.Empty, "doubt" },
         { "a fixed route goes", "@route\town\n", string.Empty, "evidence" },

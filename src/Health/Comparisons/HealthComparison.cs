@@ -11,6 +11,9 @@ namespace NannyOrleans.Health.Comparisons;
 /// <param name="steadyAfter">How long a unit must have run after systemd had to restart it.</param>
 public sealed class HealthComparison(IReadOnlyList<HealthResult> before, MachineObservation observed, bool hasBooted, TimeSpan steadyAfter)
 {
+    private const int DnsPort = 53;
+
+    private static readonly CheckId Resolver = CheckId.Unit("systemd-resolved.service");
     private static readonly CheckId DockerService = CheckId.Unit("docker.service");
     private static readonly CheckId DockerProxy = CheckId.Process("docker-proxy");
 
@@ -40,6 +43,13 @@ public sealed class HealthComparison(IReadOnlyList<HealthResult> before, Machine
                 finding is { Id.IsPort: true, Weight: Weight.Starting } ? finding with { Weight = Weight.Unsteady } : finding);
         }
 
+        // Even a lookup that is sent to another machine may come back here, because routers often forward to the local DNS server.
+        if (HasLostDnsServer(findings))
+        {
+            findings = findings.ConvertAll(finding =>
+                finding.Id == CheckId.NameResolution && finding.Weight is Weight.Outside ? finding with { Weight = Weight.Doubt } : finding);
+        }
+
         return new AnswerWeighing(earlier, observed, Ignored, IsBusy).Weigh(findings);
     }
 
@@ -57,6 +67,13 @@ public sealed class HealthComparison(IReadOnlyList<HealthResult> before, Machine
         }
 
         return now.Kind is ProbeKind.Outside ? Weight.Outside : Weight.Doubt;
+    }
+
+    // The port of a stopped container has no finding of its own.
+    private bool HasLostDnsServer(List<Finding> findings)
+    {
+        var lost = findings.Select(finding => finding.Id).Concat(earlier.Keys.Except(present.Keys).Except(Ignored));
+        return lost.Any(id => id == Resolver || (id.IsPort && id.Port is DnsPort));
     }
 
     private Finding? Compare(CheckId id)

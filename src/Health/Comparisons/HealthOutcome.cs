@@ -11,8 +11,6 @@ public sealed record HealthOutcome(IReadOnlyList<HealthResult> Failed, string? D
     /// <summary>The <see cref="Doubt"/> about failures that have no other known cause either.</summary>
     public const string Unexplained = "nothing shows that the update is the cause";
 
-    private static readonly CheckId Resolver = CheckId.Unit("systemd-resolved.service");
-
     /// <summary>The services that run with another process than before.</summary>
     public IReadOnlyList<CheckId> Restarted { get; init; } = [];
 
@@ -53,7 +51,7 @@ public sealed record HealthOutcome(IReadOnlyList<HealthResult> Failed, string? D
             return "a service waits for a password, and would do so after a rollback too; restart it in a terminal of the guest";
         }
 
-        if (weights.Contains(Weight.Outside) && findings.All(finding => finding.Id != Resolver))
+        if (weights.Contains(Weight.Outside))
         {
             return "the cause may be outside the guest, such as a DNS server or DHCP server that does not answer";
         }

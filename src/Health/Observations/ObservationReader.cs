@@ -23,8 +23,9 @@ public static class ObservationReader
         var allListeners = sockets.Concat(published).OfType<Listener>().OrderBy(listener => listener.Port);
         var listeners = limits.Take(allListeners, CheckLimits.MostResults, "Listening sockets", listener => listener.PortId);
         var names = ReadNames(facts, limits);
+        IPAddress[] addresses = [.. facts.Find("@address").Select(ReadAddress).OfType<IPAddress>().Take(CheckLimits.MostNetworkResults)];
 
-        var results = facts.Rows.Select(row => ReadResult(row, commands)).OfType<HealthResult>().ToList();
+        var results = facts.Rows.Select(row => ReadResult(row, commands, addresses)).OfType<HealthResult>().ToList();
         results.AddRange(ReadNetwork(facts, limits));
         var ofUnits = units.Values.SelectMany(unit => new[] { unit.ToResult(), unit.ToReloadResult() }).OfType<HealthResult>();
         results.AddRange(ofUnits.OrderBy(result => result.Id.ToString(), StringComparer.Ordinal));
@@ -39,7 +40,7 @@ public static class ObservationReader
             ClientProcesses = facts.FindNames("@client-process").Select(CheckId.Process).ToHashSet(),
             Listeners = listeners,
             Load = MachineLoad.Parse(facts.Find("@clock").FirstOrDefault(), facts.Find("@work").Take(CheckLimits.MostResults)),
-            Addresses = [.. facts.Find("@address").Select(ReadAddress).OfType<IPAddress>().Take(CheckLimits.MostNetworkResults)],
+            Addresses = addresses,
             Names = names,
             IsFirewallKnown = facts.Has("@firewall-read"),
         };
@@ -53,7 +54,7 @@ public static class ObservationReader
         label.Length is > 0 and < 64 && char.IsAsciiLetterOrDigit(label[0])
         && label.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-');
 
-    private static HealthResult? ReadResult(string[] row, IReadOnlyList<Probe> commands)
+    private static HealthResult? ReadResult(string[] row, IReadOnlyList<Probe> commands, IPAddress[] addresses)
     {
         switch (row)
         {
@@ -64,9 +65,7 @@ public static class ObservationReader
             case ["@engine", var silence, var run]:
                 return new(CheckId.Docker, ReadFailure(silence)) { Run = PlainText.Of(run, 32) };
             case ["@dns", var unresolved, var settings, var server]:
-                // 127.0.0.53 is systemd-resolved, which only passes queries on.
-                var isOwn = server is "::1" || (server.StartsWith("127.", StringComparison.Ordinal) && server is not "127.0.0.53");
-                ProbeKind? kind = isOwn ? null : ProbeKind.Outside;
+                ProbeKind? kind = IsOwnDnsServer(server, addresses) ? null : ProbeKind.Outside;
                 return new(CheckId.NameResolution, ReadFailure(unresolved)) { Kind = kind, Run = PlainText.Of(settings, 32) };
         }
 
@@ -83,6 +82,11 @@ public static class ObservationReader
 
         return new(CheckText.ReadId(name), ReadFailure(string.Join(' ', row[1..])));
     }
+
+    // 127.0.0.53 is systemd-resolved, which only passes queries on.
+    private static bool IsOwnDnsServer(string server, IPAddress[] addresses) =>
+        server is not "127.0.0.53" && IPAddress.TryParse(server, out var address)
+        && (IPAddress.IsLoopback(address) || addresses.Contains(address));
 
     private static CheckFailure? ReadFailure(string text) =>
         string.IsNullOrWhiteSpace(text) ? null : CheckText.ReadFailure(PlainText.Of(text.Trim(), 200));
