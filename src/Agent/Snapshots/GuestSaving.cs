@@ -17,9 +17,6 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     // A run that was paused for longer gets a new backup.
     private static readonly TimeSpan LongestRun = TimeSpan.FromDays(1);
 
-    // The weekly run's backup, with a day to spare for a run that is late.
-    private static readonly TimeSpan NightlyBackupAge = TimeSpan.FromDays(8);
-
     private readonly PveNode node = guest.Node;
     private readonly Protection policy = order.Policy;
     private readonly OwnersBackups owners = new(guest);
@@ -348,7 +345,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         return served;
     }
 
-    // The backup of this update or of its run, else a recent one that has passed verification. A nightly run takes any of the last week.
+    // The backup of this update or of its run, else a recent one that has passed verification.
     private async Task<Archive?> FindUsable(List<Archive> archives, List<string> served, DateTimeOffset now)
     {
         var usable = archives.FindAll(archive => !archive.IsDamaged && !served.Contains(archive.Storage));
@@ -359,11 +356,6 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
 
         var oldest = now.AddHours(-(policy.BackupHours ?? 24));
         var verified = usable.Find(archive => archive.Verification is "ok" && archive.Point.At <= now && archive.Point.At > oldest);
-        if (order.IsNightly && policy.BackupHours is not 0)
-        {
-            verified = usable.Find(archive => archive.Point.At <= now && now - archive.Point.At < NightlyBackupAge) ?? verified;
-        }
-
         try
         {
             return verified is not null && await new GuestBackups(guest).IsOfThisGuest(verified) ? verified : null;

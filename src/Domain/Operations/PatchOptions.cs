@@ -62,7 +62,7 @@ public record PatchOptions
         init;
     }
 
-    /// <summary>True for an update of a nightly run, which keeps earlier restore points and reuses a backup of the last week.</summary>
+    /// <summary>True for an update of a nightly run, which keeps earlier snapshots until their date.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsNightly { get; init; }
 

@@ -110,7 +110,7 @@ public sealed record Schedule
     [JsonIgnore]
     public bool? RebootsServer => ScheduleSwitch.RebootServer.Read(this);
 
-    /// <summary>True when it runs between the weekly runs, so that it keeps their restore points and reuses their backups.</summary>
+    /// <summary>True when it runs between the weekly runs, so that it keeps their snapshots.</summary>
     [JsonIgnore]
     public bool IsNightly => Patch.IsNightly;
 

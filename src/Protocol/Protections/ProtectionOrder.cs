@@ -58,7 +58,7 @@ public sealed record ProtectionOrder(Protection Policy, string Owner)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? IsolationObstacle { get; init; }
 
-    /// <summary>True in a nightly run. Earlier snapshots then stay until their date, and a backup of the last week is reused.</summary>
+    /// <summary>True in a nightly run. Earlier snapshots then stay until their date.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsNightly { get; init; }
 

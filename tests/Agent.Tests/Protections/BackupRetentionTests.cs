@@ -261,19 +261,17 @@ public sealed class BackupRetentionTests : IDisposable
     }
 
     [Theory]
-    [InlineData(6, 1)]
-    [InlineData(9, 2)]
-    [InlineData(6, 2, 0)]
-    public async Task A_nightly_run_uses_the_backup_of_the_last_week(int daysOld, int backups, int? backupHours = null)
+    [InlineData(1)]
+    [InlineData(6 * 24)]
+    public async Task A_nightly_run_does_not_rely_on_an_unverified_backup(int hoursOld)
     {
         var now = host.Clock.GetUtcNow();
-        var weekly = new ProtectionOrder(Backup with { BackupHours = backupHours }, "admin");
-        host.Files.Write("now", $"{now.AddDays(-daysOld).ToUnixTimeSeconds()}");
+        var weekly = new ProtectionOrder(Backup, "admin");
+        host.Files.Write("now", $"{now.AddHours(-hoursOld).ToUnixTimeSeconds()}");
         await host.Save(weekly, 1);
         host.Files.Write("now", $"{now.ToUnixTimeSeconds()}");
 
-        Assert.NotNull((await host.Save(weekly with { IsNightly = true }, 2)).Backup);
-        Assert.Equal(backups, Times().Length);
+        Assert.Equal(now.ToUnixTimeSeconds(), (await host.Save(weekly with { IsNightly = true }, 2)).Backup!.At.ToUnixTimeSeconds());
     }
 
     [Fact]

@@ -54,7 +54,7 @@ public static class NightlyRuns
         return null;
     }
 
-    /// <summary>Refuses a guest whose host would remove the weekly restore point, and make a backup every night.</summary>
+    /// <summary>Refuses a guest whose host would remove the weekly snapshot.</summary>
     internal static Refusal? RefuseOldAgent(Schedule schedule, FleetMember member)
     {
         if (!schedule.IsNightly || member.Guest?.Node is not { Means.KeepsWeeklyPoints: false } host)
