@@ -48,6 +48,7 @@ internal static class RestorePointViews
             Note = NoteOf(option),
             Holds = option.ListHolds(now),
             RewindsServer = option.RewindsServer(),
+            LastChange = option.LastChange?.Value,
             RemovalWarning = PointRemovals.Warning(option, all, guest),
             RemovalObstacle = PointRemovals.Obstacle(option, guest)?.Message,
         };

@@ -10,11 +10,13 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Protections;
+using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -85,6 +87,11 @@ internal static class RevertEndpoints
         var now = clock.GetUtcNow();
         var machine = await grains.Inside(target);
         var option = RevertOption.Choose(await grains.ListRevertOptions(machine, now), request.Update?.Trim(), request.Packages);
+        if (option.IsRefused && await IsUndone(grains, machine, request.Update))
+        {
+            return UndoChoices.RefuseUndone().ToResult()!;
+        }
+
         if ((option.Refusal ?? await grains.RefusedByOlderRelease("A revert")) is { } refusal)
         {
             return refusal.ToResult()!;
@@ -116,4 +123,14 @@ internal static class RevertEndpoints
             .. option.Packages.Select(
                 package => new RevertiblePackageView(package.Name, package.To, package.From!) { Risk = option.FindRisk(package) }),
         ]);
+
+    private static async Task<bool> IsUndone(IGrainFactory grains, Target machine, string? update)
+    {
+        if (!JobId.TryParse(update, null, out var id) || await grains.GetGrain<IOperationGrain>(id.Value).Get() is not { } task)
+        {
+            return false;
+        }
+
+        return task.Target == machine.Id && new UndoChoices(task, FollowUpProbes.LedgerOf(machine)).IsUndone;
+    }
 }

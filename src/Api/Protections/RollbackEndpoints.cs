@@ -91,7 +91,9 @@ internal static class RollbackEndpoints
 
         var now = clock.GetUtcNow();
         var movesJobs = body.Value.MoveBackupJobs is true;
-        return await Queue(await grains.PrepareRollback(PatchStart.NewId(now), target, to.Trim(), who.Name, now, movesJobs), log);
+        var lastChange = string.IsNullOrWhiteSpace(body.Value.LastChange) ? null : body.Value.LastChange.Trim();
+        var rollback = await grains.PrepareRollback(PatchStart.NewId(now), target, to.Trim(), who.Name, now, movesJobs, lastChange);
+        return await Queue(rollback, log);
     }
 
     internal static async Task<IResult> List(

@@ -31,6 +31,9 @@ public sealed record RestorePointView(
     /// <summary>True when this server runs in the guest, and forgets everything since this restore point.</summary>
     public bool RewindsServer { get; init; }
 
+    /// <summary>The ID of the guest's newest update, revert or rollback. Send it with a rollback, to confirm only this state.</summary>
+    public string? LastChange { get; init; }
+
     /// <summary>What its removal costs, for the person who decides.</summary>
     public string? RemovalWarning { get; init; }
 

@@ -15,5 +15,12 @@ public sealed record RollbackRequest([property: Required] string? AgentId = null
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? MoveBackupJobs { get; init; }
 
+    /// <summary>
+    /// The restore point's <c>last_change</c>, as it was when you decided. The rollback is refused if the guest has changed since then.
+    /// Without it, the rollback is refused if the restore point's update has already been undone.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? LastChange { get; init; }
+
     string? IAudited.AuditTarget => AgentId;
 }

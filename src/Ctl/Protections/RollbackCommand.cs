@@ -155,7 +155,11 @@ internal static class RollbackCommand
             throw new CtlFailure($"{name} stays as it is.");
         }
 
-        var request = new RollbackRequest(name, point.Name) { MoveBackupJobs = ShouldMoveJobs(call.Parsed, point) ? true : null };
+        var request = new RollbackRequest(name, point.Name)
+        {
+            LastChange = point.LastChange,
+            MoveBackupJobs = ShouldMoveJobs(call.Parsed, point) ? true : null,
+        };
         var started = new TaskSeen(await call.Post<TaskView>("api/rollbacks", Body.Of(request)));
         var tasks = await TaskWait.OnStandardError().ForAll(
             $"Rolling {name} back", () => ReadTask(call, started, point), call.Cancellation);

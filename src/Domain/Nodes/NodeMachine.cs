@@ -65,6 +65,9 @@ public static class NodeMachine
             new Refusal(WorkConflicts.Busy, "The host has other work."),
         _ when EarlierUpgrade(node, entry) is { } earlier =>
             new Refusal("update-under-way", $"Release upgrade {earlier.Job.Id} has not ended. Wait for it, or cancel it."),
+        _ when EarlierUndo(node, entry) is { } earlier => new Refusal(
+            earlier.Job is RollBackGuest ? "rollback-under-way" : "update-under-way",
+            $"This update is already being undone by task {earlier.Job.Id}. Wait for it, or cancel it."),
         { Outbox.Count: >= OutboxLimit } => new Refusal("outbox-full", $"{OutboxLimit} tasks wait for this host already."),
         { Outbox.Count: >= DownloadTurns.OutboxLimit } when entry.Operation.Work is WorkKind.Download =>
             new Refusal("outbox-full", $"{DownloadTurns.OutboxLimit} tasks wait for this host already."),
@@ -75,6 +78,32 @@ public static class NodeMachine
     private static OutboxEntry? EarlierUpgrade(NodeState node, OutboxEntry added) => added.Operation.Work is WorkKind.ReleaseUpgrade
         ? node.Outbox.FirstOrDefault(entry => entry.Operation.Work is WorkKind.ReleaseUpgrade && entry.Job.Target == added.Job.Target)
         : null;
+
+    // Two requests at once both pass the checks that come before the outbox.
+    private static OutboxEntry? EarlierUndo(NodeState node, OutboxEntry added)
+    {
+        if (added.Operation.Origin is not OperationOrigin.Person || added.Job is not (RollBackGuest or PatchJob { Revert: not null }))
+        {
+            return null;
+        }
+
+        return node.Outbox.FirstOrDefault(entry => entry.Job.Target == added.Job.Target && Overlaps(entry));
+
+        bool Overlaps(OutboxEntry earlier)
+        {
+            if (earlier.CancelRequested || earlier.Job is not PatchJob { Revert: { } first })
+            {
+                return earlier.Job is RollBackGuest;
+            }
+
+            if (added.Job is not PatchJob { Revert: { } second })
+            {
+                return true;
+            }
+
+            return first.Update == second.Update && (first.Packages is null || second.Packages?.Intersect(first.Packages).Any() is not false);
+        }
+    }
 
     // Only a few run at once, so that a person's work finds a free place.
     private static bool HasRoomForCheck(NodeState node, OutboxEntry check)

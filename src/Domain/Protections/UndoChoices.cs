@@ -11,9 +11,8 @@ namespace NannyOrleans.Domain.Protections;
 /// <param name="ledger">Its machine's ledger.</param>
 public sealed class UndoChoices(OperationRecord update, MachineUpdates ledger)
 {
-    private const string UndoneAlready = "This update has already been undone.";
-
-    private bool IsUndone
+    /// <summary>True when the update was rolled back, or all its packages were reverted.</summary>
+    public bool IsUndone
     {
         get
         {
@@ -25,6 +24,10 @@ public sealed class UndoChoices(OperationRecord update, MachineUpdates ledger)
         }
     }
 
+    /// <summary>Refuses a second undo of an update.</summary>
+    public static Refusal RefuseUndone(string? advice = null) =>
+        new("already-undone", $"This update has already been undone. {advice}".TrimEnd());
+
     /// <summary>Finds its revert, which loses no data.</summary>
     public Outcome<RevertOption> FindRevert(IEnumerable<RevertOption> options)
     {
@@ -33,9 +36,13 @@ public sealed class UndoChoices(OperationRecord update, MachineUpdates ledger)
             return found;
         }
 
+        if (IsUndone)
+        {
+            return RefuseUndone();
+        }
+
         var obstacle = update switch
         {
-            _ when IsUndone => UndoneAlready,
             { Work: WorkKind.ReleaseUpgrade } => "A release upgrade can't be reverted package by package.",
             { Findings.Saved: null } => "The previous versions were not saved with this update.",
             _ => "The saved previous versions have expired, or these packages have changed again since.",
@@ -50,7 +57,7 @@ public sealed class UndoChoices(OperationRecord update, MachineUpdates ledger)
     {
         if (IsUndone)
         {
-            return new Refusal(JobCode.RollbackFailed, UndoneAlready);
+            return RefuseUndone();
         }
 
         // An update of several steps has a snapshot before each, and only the first is from before all of it.
