@@ -168,7 +168,8 @@ internal sealed class ShopWork(ControlPlane plane, int seed)
         var (_, points) = await plane.Send(HttpMethod.Get, $"/api/agents/{guest}/restore-points");
         if (points is JsonArray and [{ } newest, ..])
         {
-            await Ask("/api/rollbacks", new() { ["agent_id"] = guest, ["to"] = $"{newest["name"]}" }, enough);
+            var lastChange = (string?)newest["last_change"];
+            await Ask("/api/rollbacks", new() { ["agent_id"] = guest, ["to"] = $"{newest["name"]}", ["last_change"] = lastChange }, enough);
         }
     }
 

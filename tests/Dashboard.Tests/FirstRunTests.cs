@@ -39,7 +39,7 @@ public sealed class FirstRunTests
         var vm = new StagedGuest("db") { Differs = guest => guest with { Type = GuestType.Qemu, OsType = "l26", QemuAgent = true } };
         await fleet.AddCluster("home", new StagedHost("pve1", new("caddy"), gitea, onDir, vm));
         await Expect(list).ToContainTextAsync(
-            "2 guests get a snapshot, which is rolled back after a bad update if the guest was isolated or no new data is found. "
+            "2 guests get a snapshot. By default, it is only rolled back automatically while clients are kept out. "
             + "1 guest gets only a backup");
         await Expect(list.GetByLabel("Run 1 helper script")).ToBeCheckedAsync();
         await list.GetByLabel("Update 1 VM").UncheckAsync();

@@ -26,8 +26,8 @@ public sealed class ProtectionPageTests(Installation installation, ProtectionLab
         await DashboardPageTests.Inspect(tab, "protection-form", Look.Light);
         await Click("Save settings");
         await tab.Unfold("Protection");
-        await Expect(page.GetByRole(AriaRole.Listitem).Filter(new() { HasText = "Only a user rolls back" }))
-            .ToContainTextAsync("Health checks: connection to port 8080.");
+        await Expect(page.GetByText("You can roll back to the snapshot from before an update.")).ToBeVisibleAsync();
+        await Expect(page.GetByText("and checks: connection to port 8080.")).ToBeVisibleAsync();
 
         await tab.Visit($"/operations/{await lab.Start(vmid)}");
         await Expect(page.GetByText("connection to port 8080: Connection refused", new() { Exact = true })).ToBeVisibleAsync();

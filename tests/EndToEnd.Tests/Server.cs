@@ -24,9 +24,6 @@ internal sealed class Server : IAsyncDisposable
 
     private (string, string)[] Settings { get; init; } = [];
 
-    /// <summary>Runs with a machine's ID before <see cref="Patch(JsonObject)"/> requests an installation on it.</summary>
-    public Func<string, Task>? BeforeInstallation { get; set; }
-
     public bool IsRunning { get; private set; } = true;
 
     public string Url => Client.BaseAddress!.ToString().TrimEnd('/');
@@ -124,11 +121,6 @@ internal sealed class Server : IAsyncDisposable
 
     public async Task<(int Status, JsonNode Body)> Patch(JsonObject body)
     {
-        if (BeforeInstallation is not null && $"{body["mode"]}" is "apply")
-        {
-            await BeforeInstallation($"{body["agent_id"]}");
-        }
-
         var (status, answer) = await Send(HttpMethod.Post, "/api/patches", body);
         return (status, answer!);
     }

@@ -101,13 +101,15 @@ public sealed class UndoneTests : IAsyncLifetime
         await AssertHostWasToldOfBad(machine);
     }
 
-    [Fact]
-    public async Task The_host_is_told_what_it_undoes_when_a_VM_with_its_own_agent_goes_back_by_itself()
+    [Theory]
+    [InlineData(RollbackRule.WithoutData)]
+    [InlineData(RollbackRule.WithData)]
+    public async Task A_VM_with_its_own_agent_is_only_rolled_back_with_data_and_its_host_is_told_what_that_undoes(RollbackRule rule)
     {
         var vm = Vm("own");
         await fleet.AddCluster(1, vm);
         var machine = await fleet.AddAgentInside(vm);
-        await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect("default", new() { Method = ProtectionMethod.Snapshot });
+        await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect("default", new() { Method = ProtectionMethod.Snapshot, Rollback = rule });
         var update = await Prepare("own");
         var saved = new Evidence { Snapshot = new(RestorePoint.NameFor(update.Job.Id), fleet.Now) };
         var worse = Undid(update.Job) with { Evidence = new() { Before = [], Failed = [new("tcp port 80", "gone")] } };
@@ -120,8 +122,14 @@ public sealed class UndoneTests : IAsyncLifetime
 
         await fleet.Grains.Queue(update);
 
-        await fleet.End(update.Job.Id);
-        await AssertHostWasToldOfBad(machine);
+        var evidence = (await fleet.End(update.Job.Id)).Evidence!;
+        if (rule is RollbackRule.WithData)
+        {
+            await AssertHostWasToldOfBad(machine);
+            return;
+        }
+
+        Assert.Equal((Evidence.ClientsMayHaveWritten, false), (evidence.NoRollback, rolledBack.Task.IsCompleted));
     }
 
     [Fact]

@@ -75,21 +75,6 @@ public sealed class ObserveWritesTests
 
     [Fact]
     [Long]
-    public async Task A_job_in_a_terminal_is_not_stopped_and_forbids_the_rollback_if_it_cannot_be_frozen()
-    {
-        await using var machine = await DebianMachine.Start();
-        await machine.Succeed("""
-            exec >/dev/null 2>&1
-            { echo "sh -c 'echo \$\$ >/run/job; exec sleep infinity'"; sleep infinity; } | script -qc bash /dev/null &
-            until [ -s /run/job ]; do sleep 0.1; done
-            """);
-
-        Assert.Contains("unknown\tits services could not be paused", await Run(machine, "observe_writes $(date +%s) container"));
-        Assert.Equal("S", (await machine.Succeed("cut -d ' ' -f 3 /proc/$(cat /run/job)/stat")).Trim());
-    }
-
-    [Fact]
-    [Long]
     public async Task A_search_that_fails_is_reported_as_unknown()
     {
         await using var machine = await DebianMachine.Start();
@@ -97,22 +82,6 @@ public sealed class ObserveWritesTests
         await machine.Succeed("chmod +x /usr/local/bin/find");
 
         Assert.Equal("unknown\tnot all of its files could be searched\nend\n", await Run(machine, "observe_writes $(date +%s)"));
-    }
-
-    [Fact]
-    [Long]
-    public async Task Services_write_nothing_between_the_last_search_and_their_resumption()
-    {
-        await using var machine = await DebianMachine.Start();
-        await machine.Succeed("setsid sh -c 'echo $$ >/run/writer; while :; do echo x >>/tmp/ticks; done' >/dev/null 2>&1 </dev/null &");
-
-        await Run(machine, "observe_writes $(date +%s) container");
-        var size = machine.Read("/tmp/ticks").Length;
-        Assert.Equal("T", (await machine.Succeed("cut -d ' ' -f 3 /proc/$(cat /run/writer)/stat")).Trim());
-        Assert.Equal(size, machine.Read("/tmp/ticks").Length);
-
-        await Run(machine, "resume_services");
-        Assert.NotEqual("T", (await machine.Succeed("cut -d ' ' -f 3 /proc/$(cat /run/writer)/stat")).Trim());
     }
 
     // Waits for the next whole second, and returns the call that searches from then on.

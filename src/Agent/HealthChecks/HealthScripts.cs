@@ -75,17 +75,6 @@ internal static class HealthScripts
     public static string[] ObserveWrites(decimal unixTime) =>
         Build(WriteRules, "observe_writes", "writes", [unixTime.ToString(CultureInfo.InvariantCulture)]);
 
-    /// <summary>The same after pausing the services, so that nothing is written between the search and a rollback.</summary>
-    public static string[] PauseAndObserveWrites(long unixTime, bool isContainer) =>
-        Build(WriteRules, "observe_writes", "writes", [$"{unixTime}", isContainer ? "container" : "machine"]);
-
-    /// <summary>Pauses the services without a search.</summary>
-    public static string[] PauseServices(bool isContainer) =>
-        Build(["observe-writes.sh"], "pause_only", "pause", [isContainer ? "container" : "machine"]);
-
-    /// <summary>Resumes the services after a rollback that did not happen.</summary>
-    public static string[] ResumeServices() => Build(["observe-writes.sh"], "resume_services", "resume", []);
-
     // Comments and indentation are removed, because the script has to fit into one argument of a command.
     private static string[] Build(string[] files, string call, string name, IEnumerable<string> arguments)
     {

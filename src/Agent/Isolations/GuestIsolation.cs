@@ -123,8 +123,7 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
     }
 
     /// <summary>Says why a client may have reached the running guest by now; null if none can have.</summary>
-    /// <param name="pause">Runs once nobody is found inside the guest, before the last checks.</param>
-    public async Task<string?> FindBreach(Func<Task>? pause = null)
+    public async Task<string?> FindBreach()
     {
         if (filter is null)
         {
@@ -133,14 +132,7 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
 
         try
         {
-            var breach = await FindReboot() ?? await FindLogin();
-            if (breach is null && pause is not null)
-            {
-                await pause();
-                breach = await FindReboot();
-            }
-
-            return breach ?? await FindEarlyEnd();
+            return await FindReboot() ?? await FindLogin() ?? await FindEarlyEnd();
         }
         catch (StepException failure)
         {

@@ -32,17 +32,17 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
     /// <summary>Runs after the rollback command or its refusal, before the guest is started.</summary>
     public Func<Task> AfterCommand { get; set; } = () => Task.CompletedTask;
 
-    /// <summary>True when this agent or an earlier one has called <see cref="Stop"/>.</summary>
-    public bool HasStopped => steps.Has(StoppedEarly);
-
-    /// <summary>True when that stop has succeeded, so that the guest had to be started even without a rollback.</summary>
+    /// <summary>True when <see cref="ShutDown"/> has succeeded, so that the guest had to be started even without a rollback.</summary>
     public bool HasRebooted => steps.Has(FoundStopped);
 
-    /// <summary>Stops the guest for <see cref="FindLastObstacle"/>. It is started again even if the rollback is refused.</summary>
-    public async Task Stop()
+    /// <summary>
+    /// Shuts the guest down for <see cref="FindLastObstacle"/>. Its programs get to save their data, because the rollback may still be
+    /// refused, and the guest is then started again.
+    /// </summary>
+    public async Task ShutDown()
     {
         await steps.Once(StoppedEarly, string.Empty);
-        await guest.Run("stop");
+        await guest.Run("shutdown", "--timeout", "60", "--forceStop", "1");
     }
 
     /// <summary>Does it, and says how it went.</summary>
@@ -70,7 +70,7 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
 
         await guest.UntilQuorate();
         var left = new List<ProbeResult>();
-        if (HasStopped && await guest.IsStoppedSoon())
+        if (steps.Has(StoppedEarly) && await guest.IsStoppedSoon())
         {
             // A backup job leaves a stopped guest stopped, however long it takes.
             await steps.Once(FoundStopped, string.Empty);

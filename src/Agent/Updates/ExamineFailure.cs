@@ -146,6 +146,6 @@ internal sealed class ExamineFailure : IUpdateStep
         }
 
         var search = HealthScripts.ObserveWrites(stoppedAt);
-        return WrittenData.DescribeLoss(await update.Checker.Observer.RunInside(search, ScriptSeconds), update.ReceivedAt) is null;
+        return WrittenData.HasFoundNothing(await update.Checker.Observer.RunInside(search, ScriptSeconds));
     }
 }

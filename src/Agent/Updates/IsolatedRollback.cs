@@ -23,33 +23,20 @@ internal sealed class IsolatedRollback(ProtectedUpdate update, GuestIsolation is
     // This is not in the journal, because a later agent can't know whether the guest has run since.
     private DateTimeOffset? stoppedSince;
 
-    /// <summary>Says what the rollback command would lose if it ran now; null for nothing.</summary>
-    /// <param name="by">How long to wait for a lock that keeps the guest from being stopped.</param>
-    /// <exception cref="StepException">The guest could not be stopped.</exception>
-    public async Task<string?> FindLoss(DateTimeOffset by)
+    /// <summary>Shuts the guest down behind its filter. Returns false if a client may have reached it since its snapshot.</summary>
+    /// <param name="by">How long to wait for a lock that keeps the guest from being shut down.</param>
+    /// <exception cref="StepException">The guest could not be shut down.</exception>
+    public async Task<bool> ShutDownUnreached(DateTimeOffset by)
     {
-        if (await isolation.HasHeld() && !journal.Has(Breached))
+        if (!await isolation.HasHeld() || journal.Has(Breached))
         {
-            var breach = stoppedSince is null ? await StopBehindFilter(by) : null;
-            breach ??= await guest.IsStopped() && !WasStarted() ? null : Started;
-            await journal.Once(breach is null ? Held : Breached, breach ?? string.Empty);
-            if (breach is null)
-            {
-                return null;
-            }
+            return false;
         }
 
-        if (update.Policy.Rollback is RollbackRule.WithData)
-        {
-            return null;
-        }
-
-        if (rollback.HasStopped && await guest.IsStoppedSoon())
-        {
-            return "a client may have written to the guest, which could not be checked because it was already stopped";
-        }
-
-        return await update.Guard.PauseUnlessWritten(update.Evidence.Snapshot!.At);
+        var breach = stoppedSince is null ? await StopBehindFilter(by) : null;
+        breach ??= await guest.IsStopped() && !WasStarted() ? null : Started;
+        await journal.Once(breach is null ? Held : Breached, breach ?? string.Empty);
+        return breach is null;
     }
 
     /// <summary>Ends the isolation after the rollback command. Somebody may have started the guest while that was launched.</summary>
@@ -91,17 +78,16 @@ internal sealed class IsolatedRollback(ProtectedUpdate update, GuestIsolation is
         return back with { NoRollback = $"{back.NoRollback}. The guest was stopped for the rollback, and {state}" };
     }
 
-    // Paused services accept no write that the stop would then kill, should the filter end first.
     private async Task<string?> StopBehindFilter(DateTimeOffset by)
     {
         string? breach = null;
         await new GuestLock(guest).WhenFree(by - guest.Node.Clock.GetUtcNow(), async () =>
         {
             stoppedSince = guest.Node.Clock.GetUtcNow();
-            breach = await isolation.FindBreach(update.Guard.Pause);
+            breach = await isolation.FindBreach();
             if (breach is null)
             {
-                await rollback.Stop();
+                await rollback.ShutDown();
             }
         });
         return breach ?? await isolation.FindBreachAfterStop();

@@ -6,7 +6,6 @@ using NannyOrleans.Agent.Isolations;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Journal;
 using NannyOrleans.Agent.Linux;
-using NannyOrleans.Agent.Repairs;
 using NannyOrleans.Agent.Snapshots;
 using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Applications;
@@ -55,8 +54,6 @@ internal sealed class ProtectedUpdate(
     public HealthChecker Checker => checker;
 
     public JobProgress Progress => progress;
-
-    public RollbackGuard Guard => new(checker, journal);
 
     /// <summary>For the turn of one project, the update of all of them; null for any other update.</summary>
     public ProtectedUpdate? Whole { get; init; }
@@ -171,13 +168,13 @@ internal sealed class ProtectedUpdate(
         if (job.IsOfRelease)
         {
             await Run([new RebootAfterUpgrade(), new CommandAfter(), new ProbeAfterUpgrade()], stopping);
-            await Run([new CheckWrites(), new Judge(), new TidyAfterUpgrade()], stopping);
+            await Run([new ForbidLiveRollback(), new Judge(), new TidyAfterUpgrade()], stopping);
         }
         else
         {
             await Run([new CommandAfter(), new ProbeAfter(), new ExamineFailure()], stopping);
             Kernels?.ReportRemoval(this, removedKernels);
-            await Run([new RepairStep(), new CheckWrites(), new CheckDatabases(), new Judge(), new Tidy()], stopping);
+            await Run([new RepairStep(), new ForbidLiveRollback(), new CheckDatabases(), new Judge(), new Tidy()], stopping);
         }
 
         await Conclude(WithCommandAfter(Installation.End!), patches, stopping);

@@ -111,7 +111,7 @@ internal sealed class RevertJob(PatchJob job, PveGuest? guest, JournalEntry entr
         List<string> sentences = [DescribeOutage(failing), .. report.DescribeAttempts()];
         if (protection.SnapshotAt is { } since && !report.IsPostponed)
         {
-            var loss = await new RollbackGuard(checker, journal).FindLoss(since) ?? "a rollback would lose no data that was found";
+            var loss = await new WrittenDataSearch(checker, journal).DescribeLoss(since);
             sentences.Add($"{Wording.Capital(loss)}.");
         }
 

@@ -318,14 +318,14 @@ internal sealed class Judge : IUpdateStep
         update.Show(UpgradeTitles.Rollback);
         var rollback = new GuestRollback(update.Guest!, update.Journal);
         var isolated = isolation is null ? null : new IsolatedRollback(update, isolation, rollback);
+        rollback.FindLastObstacle = async () =>
+        {
+            var isLossless = isolated is not null && await isolated.ShutDownUnreached(by);
+            return isLossless || update.Policy.Rollback is RollbackRule.WithData ? null : Evidence.ClientsMayHaveWritten;
+        };
         if (isolated is not null)
         {
-            rollback.FindLastObstacle = () => isolated.FindLoss(by);
             rollback.AfterCommand = isolated.EndIsolation;
-        }
-        else if (update.Journal.Has("writes"))
-        {
-            rollback.FindLastObstacle = () => update.Guard.PauseUnlessWritten(snapshot.At);
         }
 
         var back = await rollback.Run(snapshot.Name, by, async () =>
@@ -340,10 +340,6 @@ internal sealed class Judge : IUpdateStep
         if (back.RolledBack)
         {
             await CommandAgain(update);
-        }
-        else
-        {
-            await update.Guard.ResumeIfPaused();
         }
 
         return isolated is null ? back : await isolated.Conclude(back);

@@ -85,7 +85,11 @@ internal static class RepairSteps
             return new("rollback", Automatic, "The snapshot is rolled back, even if that discards data written since.");
         }
 
-        var condition = policy.Isolate is true ? "either was isolated or has written no data since" : "has written no data since";
-        return new("rollback", Automatic, $"The snapshot is rolled back only if the guest has one volume and {condition}.");
+        if (Isolations.FindObstacle(machine, policy) is not null)
+        {
+            return new("rollback", Manual, "You decide whether to roll back to the snapshot, because clients may have written data since.");
+        }
+
+        return new("rollback", Automatic, "An update that fails while the guest is isolated is rolled back. After any other, you decide.");
     }
 }

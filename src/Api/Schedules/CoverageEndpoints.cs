@@ -304,12 +304,22 @@ internal static class CoverageEndpoints
         string[] schedules = [.. coverage.SchedulesOfYes(OfferNames.Unnamed).Select(change => change.Schedule.Name)];
         var watching = fleet.Where(member => member.Target is { Guest: null, Node.WatchesOnly: true });
         string[] allows = [.. coverage.UnnamedOffers.SelectMany(offer => offer.Allows)];
+        var scopes = ProtectionScopes.TurnedOn(groups.Protections);
+        if (book.Schedules.Count is 0 && groups.Protections.GetValueOrDefault(ProtectionScopes.Default)?.Method is null)
+        {
+            // The setup of a new installation also turns isolation on.
+            scopes[ProtectionScopes.Default] = scopes[ProtectionScopes.Default] with
+            {
+                Isolate = scopes[ProtectionScopes.Default].Isolate ?? Setup.Recommended.Isolate,
+            };
+        }
+
         return new(coverage.Found, coverage.IsOpen, allows, schedules, coverage.AgentsWithoutCommands())
         {
             Offers = [.. coverage.Offers.Select(offer => NameSchedules(offer, coverage))],
             HasAgreed = OfferNames.OfFindings.Any(name => book.Answers?.GetValueOrDefault(name) is true),
             Watching = [.. watching.Select(member => member.Name).Order(StringComparer.Ordinal)],
-            WaysBack = WaysBack.Of(fleet, ProtectionScopes.TurnedOn(groups.Protections), askedFor: _ => null),
+            WaysBack = WaysBack.Of(fleet, scopes, askedFor: _ => null),
         };
     }
 }

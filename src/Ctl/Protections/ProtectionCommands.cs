@@ -31,7 +31,7 @@ internal static class ProtectionCommands
         fields.Text("--method", "Before an update: none, snapshot, backup or snapshot-or-backup.", "METHOD", nameof(Protection.Method));
         fields.Text("--need", "If no snapshot or backup can be made: required skips the update, if-possible warns.",
             "NEED", nameof(Protection.Need));
-        fields.Text("--rollback", "Which guests are rolled back automatically: without-data, with-data or never.",
+        fields.Text("--rollback", "When to roll back automatically: without-data (only while isolated), with-data or never.",
             "RULE", nameof(Protection.Rollback));
         fields.Flag("--revert", "Save the installed versions before an update, and revert a bad one.", true, nameof(Protection.Revert));
         fields.Flag("--no-revert", "Don't save or revert packages, even if a wider scope does.", false, nameof(Protection.Revert));

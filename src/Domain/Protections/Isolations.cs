@@ -46,7 +46,7 @@ public static class Isolations
             return $"{IsolationObstacles.NoSnapshot} ({reason})";
         }
 
-        return IsolationObstacles.FindInProtection(policy, hasDataVolumes: false);
+        return IsolationObstacles.FindInProtection(policy, ProtectionGaps.HasDataVolumes(guest.Seen.Disks) is true);
     }
 
     /// <summary>True when installing the result of a check may isolate its guest.</summary>

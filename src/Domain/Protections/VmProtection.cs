@@ -67,6 +67,13 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
         var part = IsPreparing ? new UpdatePart(update.Job.Id, UpdateStep.Install) : null;
         var saved = SavedBy(save, now);
         var order = update.Job.Protection! with { SnapshotAt = saved.NoRollback is null ? saved.Snapshot?.At : null };
+
+        // A VM is never isolated.
+        if (saved.Snapshot is not null && order.Policy.Rollback is not RollbackRule.WithData)
+        {
+            saved = saved with { NoRollback = saved.NoRollback ?? Evidence.ClientsMayHaveWritten };
+        }
+
         return update with
         {
             Job = (PatchJob)update.Job with { StartBy = startBy, Part = part, Protection = order },
@@ -94,7 +101,6 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
             InDoubt = probes.InDoubt,
             Watched = probes.Watched,
             Repair = probes.Repair,
-            IsPaused = probes.IsPaused,
             NoRollback = probes.NoRollback ?? Saved.NoRollback,
         };
         return end with { Evidence = evidence };
@@ -129,13 +135,6 @@ public sealed record VmProtection(ClusterId Cluster, NodeName Node, Vmid Vmid)
 
         var snapshot = Saved!.Snapshot!;
         var startBy = update.Job.Protection!.Policy.RollbackBy(snapshot, took);
-
-        // Once the VM's services have resumed, they may accept writes that the rollback would discard.
-        if (Failed is { Evidence.IsPaused: true, CompletedAt: { } pausedAt } && pausedAt + (Evidence.PauseTime / 2) < startBy)
-        {
-            startBy = pausedAt + (Evidence.PauseTime / 2);
-        }
-
         var job = new RollBackGuest(UpdateLedger.VmRollbackOf(update.Job.Id), Seconds, Vmid, snapshot.Name) { StartBy = startBy };
         return OnHost(update, job, now);
     }

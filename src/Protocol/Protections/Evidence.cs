@@ -15,8 +15,8 @@ public sealed record Evidence
     /// <summary><see cref="NoRollback"/> of a run that has only restarted services.</summary>
     public const string NothingInstalled = "nothing was installed that a rollback could undo";
 
-    /// <summary>For how long paused services wait for a rollback. <c>observe-writes.sh</c> has the timer.</summary>
-    public static readonly TimeSpan PauseTime = TimeSpan.FromMinutes(3);
+    /// <summary><see cref="NoRollback"/> of a guest that was not isolated, when there is no list of its changed files.</summary>
+    public const string ClientsMayHaveWritten = "a client may have written to the guest since its snapshot";
 
     /// <summary>The snapshot before the update.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -58,7 +58,7 @@ public sealed record Evidence
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IsolationReport? Isolation { get; init; }
 
-    /// <summary>True when a VM's own agent has paused its services for a rollback. They resume after <see cref="PauseTime"/>.</summary>
+    /// <summary>Only in stored tasks of earlier builds, in which a VM's own agent paused its services for a rollback.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaused { get; init; }
 

@@ -18,7 +18,7 @@ public sealed record Protection
     /// <summary>Whether the update may run when that can't be made; <c>required</c> where no scope says.</summary>
     public ProtectionNeed? Need { get; init; }
 
-    /// <summary>Which guests go back by themselves; <c>without-data</c> where no scope says.</summary>
+    /// <summary>Which guests are rolled back automatically. The default, <c>without-data</c>, means only while isolated.</summary>
     public RollbackRule? Rollback { get; init; }
 
     /// <summary>Whether updates save the versions that they replace, and a bad one is reverted in place; off where no scope says.</summary>
@@ -195,7 +195,7 @@ public enum RollbackRule
     [JsonStringEnumMemberName("never")]
     Never,
 
-    /// <summary>Those with one volume, as long as no data has been written since the snapshot.</summary>
+    /// <summary>Only those with one volume whose clients have been kept out since the snapshot.</summary>
     [JsonStringEnumMemberName("without-data")]
     WithoutData,
 

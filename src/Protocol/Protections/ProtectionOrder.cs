@@ -44,8 +44,8 @@ public sealed record ProtectionOrder(Protection Policy, string Owner)
     public bool OnlyRestartedServices { get; init; }
 
     /// <summary>
-    /// When the snapshot was made, for a job that has not made it itself: the update of a VM's own agent if a rollback may follow, or a
-    /// later repair. Null for any other job.
+    /// When the snapshot was made, for a job that has not made it itself: the update of a VM's own agent, unless its host has already ruled
+    /// out a rollback, or a later repair. Null for any other job.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? SnapshotAt { get; init; }

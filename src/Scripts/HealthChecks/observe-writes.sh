@@ -1,14 +1,9 @@
 # shellcheck shell=sh
 # Reports what a rollback would discard. It follows written-files.sh, and src/Health reads its output.
 #
-#   observe_writes TIME [container|machine]    the Unix time of the snapshot; with the second argument, it first pauses the services
-#   pause_only container|machine               pauses the services without a search
-#   resume_services
+#   observe_writes TIME    the Unix time of the snapshot
 #
-# Each row is "written" and a path, "memory" and a program, or "unknown" and the reason. The last row is "end".
-
-paused_processes=/run/nanny-paused
-thaw_script=/run/nanny-paused.thaw
+# Each row is "written" and a path, or "unknown" and the reason. The last row is "end".
 
 container_layers='/var/lib/docker/overlay2/*/diff /var/lib/docker/fuse-overlayfs/*/diff /var/lib/docker/vfs/dir/*
 /var/lib/containers/storage/overlay/*/diff /var/lib/containers/storage/vfs/dir/*
@@ -19,28 +14,12 @@ observe_writes() {
     set -f
     export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
     mark=$(mktemp) && touch -d "@$1" "$mark" || exit 1
-    [ -z "${2:-}" ] || pause_services "$2" || printf 'unknown\tits services could not be paused\n'
-
-    # These acknowledge a write long before it is in a file, if it ever is.
-    (set +f; grep -hxE '(redis|valkey|keydb)-server|mosquitto' /proc/[0-9]*/comm) | sort -u | sed 's/^/memory	/'
-    if grep -q '^[1-9]' /proc/fs/nfsd/threads; then printf 'unknown\tits NFS server cannot be paused\n'; fi
     if ! { list_changed_paths "$mark" / && list_changes_in_layers "$mark" "$1"; } >"$mark.files"; then
         printf 'unknown\tnot all of its files could be searched\n'
     fi
     report_changes "$1" "$mark.files" || printf 'unknown\tits changed files could not be listed\n'
     rm -f "$mark" "$mark.files" "$mark.errors"
-    [ -z "${2:-}" ] || [ ! -f "$paused_processes" ] || start_timer || printf 'unknown\tits services could not be kept paused\n'
     echo end
-}
-
-pause_only() {
-    exec </dev/null 2>/dev/null
-    set -f
-    export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
-    mark=$(mktemp) && pause_services "$1"
-    paused=$?
-    rm -f "$mark" "$mark.files"
-    return "$paused"
 }
 
 # report_changes TIME CHANGES: prints up to 2000 rows. A directory ends with a slash.
@@ -104,71 +83,4 @@ find_in_layers() {
         !match($0, /\/(diff|dir\/[^\/]+|snapshots\/[0-9]+(\/fs|\/work\/work)?)(\/|$)/) { next }
         { inside = substr($0, RSTART + RLENGTH) }
         inside != "" && inside !~ /^((var\/)?(run|tmp)|var\/log|dev)(\/|$)|^work$|\/__pycache__(\/|$)/ { print "file\t" $0 }'
-}
-
-# Without this, a service could acknowledge a write between the search and the rollback. A timer resumes the services if no rollback
-# follows. The init system and whatever carries the network or this command keep running.
-pause_services() {
-    [ "$(id -u)" = 0 ] && [ "$(readlink /proc/1/ns/user)" = "$(readlink /proc/self/ns/user)" ] || return 1
-    [ "$1" = machine ] || tr '\000' '\n' </proc/1/environ | grep -q '^container=' || return 1
-    (set +f; cat /proc/[0-9]*/stat) | awk -v own=$$ '
-        { name = rest = $0; sub(/^[0-9]+ \(/, "", name); sub(/\) [^)]*$/, "", name); sub(/.*\) /, "", rest); split(rest, field, " ") }
-        { parent[$1] = field[2] }
-        field[1] ~ /[TtZ]/ || field[2] == 2 || $1 <= 2 { next }
-        name !~ /^(systemd|dbus|qemu-ga|nannyagent|dhc|udhcpc|NetworkManager|tailscale|zerotier|netbird|openvpn|wireguard|charon)/ {
-            chosen[$1] = field[5] != 0 && field[3] != field[4] ? "job" : "service"
-        }
-        END {
-            for (pid = own; pid > 1; pid = parent[pid]) delete chosen[pid]
-            for (pid in chosen) if (parent[pid] != own && parent[parent[pid]] != own) print pid, chosen[pid]
-        }' >"$mark.files" || return 1
-    sed -n 's/ service$//p' "$mark.files" | sort -n >>"$paused_processes" || return 1
-    start_timer || return 1
-    while read -r pid kind; do
-        [ "$kind" != job ] || freeze_job "$pid" || [ ! -d "/proc/$pid" ] || return 1
-    done <"$mark.files"
-    # shellcheck disable=SC2046 # numbers
-    kill -STOP $(cat "$paused_processes")
-    sleep 1 # for a process that was forked meanwhile
-}
-
-# An interactive shell, as in tmux, takes the terminal away from a job that gets SIGSTOP, so SIGCONT wouldn't bring the job back. The shell
-# doesn't notice the cgroup freezer. The job gets a group below its own, which this script may share.
-freeze_job() {
-    group=$(awk '$3 == "cgroup2" { print $2; exit }' /proc/self/mounts)$(sed -n 's/^0:://p' "/proc/$1/cgroup")
-    grep -qx "$1" "$group/cgroup.procs" || return 1
-    case $group in *\'*) return 1 ;; esac
-    group=${group%/nanny-paused}/nanny-paused
-    cat >>"$thaw_script" <<END || return 1
-cd '$group' && echo 0 >cgroup.freeze && for pid in \$(cat cgroup.procs); do echo \$pid >../cgroup.procs; done
-rmdir '$group'
-END
-    mkdir -p "$group" && echo 1 >"$group/cgroup.freeze" && echo "$1" >"$group/cgroup.procs"
-}
-
-# Only the newest timer counts, so that the services stay paused for three minutes after the last search.
-start_timer() {
-    timer=$(mktemp "$paused_processes.XXXXXX") || return 1
-    cat >"$timer" <<END || return 1
-sleep 180
-if [ "\$(cat $paused_processes.timer)" = $timer ]; then
-    kill -CONT \$(cat $paused_processes)
-    sh $thaw_script 2>/dev/null
-    rm -f $paused_processes $thaw_script
-fi
-rm -f $timer
-END
-    if [ -d /run/systemd/system ]; then
-        systemd-run --quiet sh "$timer" || return 1
-    else
-        setsid sh "$timer" >/dev/null &
-    fi
-    echo "$timer" >"$paused_processes.timer"
-}
-
-resume_services() {
-    # shellcheck disable=SC2046 # numbers
-    kill -CONT $(cat "$paused_processes") 2>/dev/null
-    sh "$thaw_script" 2>/dev/null
-    rm -f "$paused_processes" "$thaw_script"
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Finds the data that has changed on this machine since some moment. Everything is data, unless it belongs only to the system or an update.
-# It is part of the update scripts, and the agent has it built in to decide about a rollback.
+# It is part of the update scripts, and the agent has it built in to say what a rollback would discard.
 
 # Never add a directory in which a user or an application may also keep data. A "*" matches slashes too.
 temporary_paths='/proc /sys /dev /run /tmp /var/tmp /var/lock /var/run /var/crash'

@@ -38,7 +38,7 @@ public sealed class StoppedGuestTests : IDisposable
         var rollback = host.PrepareRollback(job);
         rollback.FindLastObstacle = async () =>
         {
-            await rollback.Stop();
+            await rollback.ShutDown();
             return null;
         };
         host.Once("before-rollback", RollbackHost.BackupBegins);

@@ -38,11 +38,10 @@ internal sealed class UpgradeHost : IAsyncDisposable
               dropped) script=$(printf %s "$3" | grep -v '^export PATH'); shift 3; sh -c "$script" "$@" ;;
               repair) step repair "$6"; printf 'restarted\t%s\n' "$6" ;;
               repairable) printf 'restarted\t%s\n' "$6" ;;
-              writes) cat $root/written ${6:+$root/written-when-paused} 2>/dev/null; echo end ;;
+              writes) cat $root/written 2>/dev/null; echo end ;;
               logs) cat $root/logs 2>/dev/null || : ;;
               stops) printf 'guest\n@now\t%s\n' $(date +%s); cat $root/stops; echo end ;;
               databases) echo guest; cat $root/databases-$(cat $root/release); echo end ;;
-              resume) step resume ;;
               *) exec "$@" ;;
             esac ;;
           snapshot)
@@ -87,7 +86,8 @@ internal sealed class UpgradeHost : IAsyncDisposable
         {
             Source = "release",
             HasStages = true,
-            Protection = new(new() { Method = ProtectionMethod.SnapshotOrBackup, SettleSeconds = 0, Tries = 1 }, "admin"),
+            Protection = new(
+                new() { Method = ProtectionMethod.SnapshotOrBackup, Rollback = RollbackRule.WithData, SettleSeconds = 0, Tries = 1 }, "admin"),
         };
     }
 

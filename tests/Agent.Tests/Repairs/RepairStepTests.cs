@@ -50,12 +50,11 @@ public sealed class RepairStepTests
     }
 
     [Theory]
-    [InlineData("", RollbackRule.WithoutData, null)]
+    [InlineData("", RollbackRule.WithoutData, "might discard data that clients have written since")]
     [InlineData("written\t/var/mail/owner\n", RollbackRule.WithoutData, "would discard the data written since")]
-    [InlineData("unknown\tnot all of its files could be searched\n", RollbackRule.WithoutData, "might discard data")]
-    [InlineData("memory\tredis-server\n", RollbackRule.WithoutData, "redis-server keeps recent writes in memory")]
+    [InlineData("unknown\tnot all of its files could be searched\n", RollbackRule.WithoutData, "(not all of its files could be searched)")]
     [InlineData("written\t/var/mail/owner\n", RollbackRule.WithData, null)]
-    public async Task A_guest_is_only_rolled_back_if_nothing_was_written_or_its_owner_accepts_the_loss(
+    public async Task A_guest_that_clients_could_reach_is_only_rolled_back_if_its_owner_accepts_the_loss(
         string found, RollbackRule rule, string? reason)
     {
         await using var host = await StartHost();
@@ -85,18 +84,6 @@ public sealed class RepairStepTests
 
         Assert.Equal(isRolledBack, host.Trace.Contains("rollback", StringComparison.Ordinal));
         Assert.Contains(isRolledBack ? "Update rolled back" : "other than the update has stopped postgresql.service", report.Detail);
-    }
-
-    [Fact]
-    public async Task A_write_just_before_the_rollback_prevents_it_and_the_services_resume()
-    {
-        await using var host = await StartHost();
-        host.Files.Write("written-when-paused", "written\t/var/mail/owner\n");
-
-        var report = await host.Run(CreateJob(host, revert: false));
-
-        Assert.Equal((JobCode.ProbeFailed, "snapshot, install, resume"), (report.Code, ListEffects(host)));
-        Assert.Contains("/var/mail/owner", report.Detail);
     }
 
     [Theory]
@@ -149,7 +136,7 @@ public sealed class RepairStepTests
         return host;
     }
 
-    private static PatchGuest CreateJob(UpgradeHost host, bool revert, RollbackRule rule = RollbackRule.WithoutData)
+    private static PatchGuest CreateJob(UpgradeHost host, bool revert, RollbackRule rule = RollbackRule.WithData)
     {
         var job = host.JobOf("apt", Script);
         var policy = job.Protection!.Policy with { Revert = revert, Rollback = rule };

@@ -251,7 +251,7 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
     // The request arrives before the isolation, and is committed after the snapshot.
     [Theory]
     [Long]
-    [InlineData("stop", "probe-failed")]
+    [InlineData("shutdown", "probe-failed")]
     [InlineData("rollback", "rolled-back")]
     public async Task A_queued_reply_only_reaches_its_client_if_its_write_stays(string step, string code)
     {

@@ -26,6 +26,7 @@ public sealed class CancelledUpdateTests(ProtectionLab lab)
     public async Task A_guest_that_it_has_broken_is_rolled_back()
     {
         var vmid = await lab.Guest();
+        await lab.AcceptDataLoss(vmid, revert: true);
 
         var id = await CancelInPostInstall(vmid);
 

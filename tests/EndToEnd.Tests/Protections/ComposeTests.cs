@@ -161,7 +161,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
             rm -r /var/lib/docker-registry/docker/registry/v2/repositories/lost/_layers
             """);
         var bad = await Push("bad", "echo lost >/data/orders");
-        await AcceptDataLoss();
+        await lab.AcceptDataLoss(vmid);
 
         var ended = await Run("apply", "project-rolled-back");
 
@@ -181,7 +181,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await Begin(3, """services: {web: {image: "127.0.0.1:5000/shop:1", network_mode: none, restart: always}}""",
             "docker compose up -d");
         await Push("two", "sleep 1; exit 1");
-        await lab.TurnRevertsOff(vmid);
+        await lab.AcceptDataLoss(vmid);
 
         await Run("apply", "rolled-back");
 
@@ -204,7 +204,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
                   echo "HTTP/1.1 $$s X"; busybox sleep 1']
             """;
         await Begin(6, Site, "docker compose up -d");
-        await lab.Put($"{vmid}", """{"tries":5,"revert":false}""");
+        await lab.Put($"{vmid}", """{"tries":5,"rollback":"with-data","revert":false}""");
         await Push("two");
 
         var ended = await Run("apply", "rolled-back");
@@ -220,7 +220,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     {
         await Begin(4, Shop, "docker compose up -d");
         await lab.Break(vmid, BreakRunc);
-        await lab.TurnRevertsOff(vmid);
+        await lab.AcceptDataLoss(vmid);
 
         var ended = await lab.Ends(lab.Start(vmid), "rolled-back");
 
@@ -301,7 +301,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     {
         var bad = await Push("bad", "echo lost >/data/orders");
         await IsListedAs("newer");
-        await AcceptDataLoss();
+        await lab.AcceptDataLoss(vmid);
 
         await Run("apply", "rolled-back");
 
@@ -309,8 +309,6 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await Runs();
         Assert.Equal("two\nkept", await Shell("docker exec shop-web-1 busybox cat /version /data/orders"));
     }
-
-    private Task AcceptDataLoss() => lab.Put($"{vmid}", """{"rollback":"with-data","revert":false}""");
 
     private async Task IsListedAs(string state)
     {

@@ -64,6 +64,7 @@ public sealed partial class InterruptedProtectionTests(ProtectionLab lab)
         var (pause, isInside) = (lab.State($"pause-{vmid}-{row.Step}"), row.Step is "update" or "exec");
 
         await (isInside ? lab.Lab.Inside(vmid, "mkdir", "/var/tmp/hold") : File.WriteAllTextAsync(pause, ""));
+        await lab.AcceptDataLoss(vmid, revert: true);
         var id = lab.Start(vmid, row.Protection);
         await lab.Server.Until(
             async () => !isInside || (await lab.Lab.Inside(vmid, "ls", "/var/tmp")).Contains("reached"), yes => yes, "dpkg");

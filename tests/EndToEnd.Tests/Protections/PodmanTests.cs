@@ -48,7 +48,7 @@ public sealed class PodmanTests(ProtectionLab lab) : IClassFixture<ProtectionLab
 
         await Shell("rm /usr/local/bin/podman; podman rm -f loose");
         var bad = await Shell("lab-image shop:1 bad");
-        await lab.TurnRevertsOff(Vmid);
+        await lab.AcceptDataLoss(Vmid);
         await Run("dry-run", null);
         await Run("apply", "rolled-back");
         await lab.Server.Until(() => lab.Server.Get("/api/packages/exceptions"), holds => $"{holds}".Contains(bad), "the hold");

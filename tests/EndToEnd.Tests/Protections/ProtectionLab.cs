@@ -67,8 +67,7 @@ public sealed class ProtectionLab : IAsyncLifetime
 
         """;
 
-    // The service starts with the container, unless its package is broken. These scripts write only where files don't count as data,
-    // so that no update has to wait for them to age (SetupFiles).
+    // The service starts with the container, unless its package is broken.
     private const string Service = """
         cat >/var/tmp/lab-init <<'END'
         [ -e /usr/share/lab-web/broken ] || perl -MIO::Socket::INET -e '$SIG{PIPE} = "IGNORE";
@@ -147,7 +146,6 @@ public sealed class ProtectionLab : IAsyncLifetime
         await Lab.Verb("up", "--plan", directory.PathOf("plan"));
         await WriteClusterFile("storage.cfg", Storages);
         Server = await StartServer();
-        Server.BeforeInstallation = guest => SetupFiles.LetAge(directory.PathOf($"lab/lxc/{guest}/upper"));
         var commands = Release is null ? "update_commands: true" : string.Empty; // the agent of a release does not know the key
         await Lab.Register("pve1", Server, more: $"custom_scripts: true\n{commands}");
         Lab.StartAgent("pve1");
@@ -229,8 +227,11 @@ public sealed class ProtectionLab : IAsyncLifetime
 
     internal Task Put(string scope, string json) => Send(HttpMethod.Put, $"protections/{scope}", json);
 
-    /// <summary>For a test of the rollback, whose fault a revert would repair first.</summary>
-    internal Task TurnRevertsOff(int vmid) => Put($"{vmid}", """{"revert":false}""");
+    /// <summary>For a test of the automatic rollback in a guest that is not isolated.</summary>
+    /// <param name="vmid">The guest.</param>
+    /// <param name="revert">False where a revert would repair the fault first.</param>
+    internal Task AcceptDataLoss(int vmid, bool revert = false) =>
+        Put($"{vmid}", $$"""{"rollback":"with-data","revert":{{(revert ? "true" : "false")}}}""");
 
     internal async Task<JsonNode> Send(HttpMethod method, string path, string json)
     {

@@ -82,6 +82,7 @@ public sealed partial class ReleaseUpgradeTests
         await ReleasedCtl(lab, 0, "freeze", "set", "of-group", "--until", "30d", "--group", "db");
         await ReleasedCtl(lab, 0, "freeze", "set", "of-schedule", "--until", "30d", "--schedule", "all");
         await ReleasedCtl(lab, 0, "protection", "set", $"{guests["named"]}", "--method", "backup", "--storage", "nas");
+        await ReleasedCtl(lab, 0, "protection", "set", $"{guests["bad"]}", "--rollback", "with-data");
         string[] expected =
         [
             "the run of all: frozen",

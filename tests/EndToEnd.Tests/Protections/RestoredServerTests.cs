@@ -14,6 +14,7 @@ public sealed class RestoredServerTests
         await using var lab = new ProtectionLab();
         await lab.InitializeAsync();
         var broken = await lab.Guest();
+        await lab.AcceptDataLoss(broken, revert: true);
         var byHand = await lab.Guest(breaks: null);
         await lab.Server.Until(() => lab.Server.Get($"/api/agents/{byHand}"), row => $"{row["status"]}" is "running", "the guests to run");
         var later = new JsonObject { ["agent_ids"] = new JsonArray($"lxc-{byHand}"), ["mode"] = "apply", ["start_at"] = "2d" };

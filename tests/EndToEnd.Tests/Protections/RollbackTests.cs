@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
 namespace NannyOrleans.EndToEnd.Tests.Protections;
@@ -10,6 +11,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     public async Task An_update_that_breaks_a_service_is_rolled_back_and_held_and_stops_its_group_alone()
     {
         var (broken, next, other) = (await lab.Guest(), await lab.Guest(), await lab.Guest(breaks: null));
+        await lab.AcceptDataLoss(broken, revert: true);
         await lab.Send(HttpMethod.Post, "groups", $$"""
             {"name":"web","filter":"name=='web-{{broken}}'||name=='web-{{next}}'","max_unavailable":1,"stop_after_failures":1}
             """);
@@ -35,10 +37,29 @@ public sealed class RollbackTests(ProtectionLab lab)
     }
 
     [Fact]
+    public async Task A_guest_that_clients_could_reach_is_only_rolled_back_by_its_owner_and_only_once()
+    {
+        var vmid = await lab.Guest();
+        await lab.Lab.Inside(vmid, "sh", "-ec", "mkdir -p /opt/orders/logs; : >/opt/orders/logs/audit.log");
+        await lab.Break(vmid, "echo order >>/opt/orders/logs/audit.log; kill $(cat /run/web.pid)");
+
+        var update = await lab.Ends(lab.Start(vmid), "probe-failed");
+
+        Assert.Contains("Not rolled back: a rollback ", $"{update["failure"]!["message"]}");
+        Assert.Equal("order\n", await lab.Lab.Inside(vmid, "cat", "/opt/orders/logs/audit.log"));
+
+        var point = (await lab.Points(vmid, all => all.Count is 1))[0]!;
+        var confirmed = new JsonObject { ["agent_id"] = $"{vmid}", ["to"] = $"{point["name"]}", ["last_change"] = $"{point["last_change"]}" };
+        Assert.Contains("is rolled back", await lab.Ctl("rollback", $"{vmid}", "--yes"));
+        var (_, refusal) = await lab.Server.Send(HttpMethod.Post, "/api/rollbacks", confirmed);
+        Assert.Equal(("already-undone", 1), ($"{refusal!["code"]}", lab.Tasks("vzrollback", vmid)));
+    }
+
+    [Fact]
     public async Task Broken_packages_are_rolled_back_while_HA_keeps_away()
     {
         var vmid = await lab.Guest(breaks: "false");
-        await lab.TurnRevertsOff(vmid);
+        await lab.AcceptDataLoss(vmid);
         await lab.Lab.Verb("ha", "add", $"{vmid}");
         var (pause, resources) = (lab.State($"pause-{vmid}-rollback-locked"), $"{lab.Lab.RootOf("pve1")}/etc/pve/ha/resources.cfg");
         await File.WriteAllTextAsync(pause, "");
@@ -57,13 +78,13 @@ public sealed class RollbackTests(ProtectionLab lab)
     {
         var vmid = await lab.Guest(breaks: null);
         await lab.Lab.Verb("conf", $"{vmid}", "mp0", $"thin:vm-{vmid}-disk-1,mp=/data,backup=0");
-        await lab.TurnRevertsOff(vmid);
+        await lab.Put($"{vmid}", """{"revert":false}""");
         Assert.Contains("is saved", await lab.Ctl(
             "protection", "set", $"web-{vmid}", "--probe", "http://shop.invalid:8080/ workers 2", "--probe", "8080", "--probe", "9",
             "--probe", "run grep 8.0.32 /usr/share/lab-db/version"));
         var evidence = (await lab.Ends(lab.Start(vmid), "probe-failed"))["evidence"]!;
         Assert.Equal(["exit code 1", "the text is missing"], evidence["failed"]!.AsArray().Select(one => $"{one!["problem"]}"));
-        Assert.Equal("the data on mp0 would be rolled back too", $"{evidence["no_rollback"]}");
+        Assert.StartsWith("the data on mp0 would be rolled back too; a rollback ", $"{evidence["no_rollback"]}");
         Assert.Equal(LabCluster.New, await lab.Lab.Versions(vmid));
 
         await lab.Points(vmid, all => all.Count is 1);
@@ -77,6 +98,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     public async Task A_backup_job_that_comes_just_before_the_command_is_waited_for()
     {
         var vmid = await lab.Guest();
+        await lab.AcceptDataLoss(vmid);
         var pause = lab.State($"pause-{vmid}-rollback");
         await File.WriteAllTextAsync(pause, "");
         var id = lab.Start(vmid);
@@ -97,6 +119,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     public async Task A_rollback_that_dies_on_LVM_thin_leaves_no_volume_and_its_message_has_the_cure()
     {
         var vmid = await lab.Guest();
+        await lab.AcceptDataLoss(vmid);
         var pause = lab.State($"pause-{vmid}-rollback-removed");
         await File.WriteAllTextAsync(pause, "");
         var id = lab.Start(vmid);
@@ -125,7 +148,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     public async Task A_stopped_container_is_rolled_back_and_stopped_again()
     {
         var vmid = await lab.Guest(breaks: "false");
-        await lab.TurnRevertsOff(vmid);
+        await lab.AcceptDataLoss(vmid);
         await lab.Pct("stop", $"{vmid}");
         await lab.Ends(lab.Start(vmid), "container-not-running");
         await lab.Ends(
@@ -137,7 +160,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     public async Task Behind_a_newer_ZFS_snapshot_a_backup_is_offered_and_restored_beside_the_guest()
     {
         var vmid = await lab.Guest("zfs");
-        await lab.TurnRevertsOff(vmid);
+        await lab.AcceptDataLoss(vmid);
         await lab.Lab.OnHost("pve1", "../bin/vzdump", $"{vmid}", "--storage", "nas");
         await lab.Pct("set", $"{vmid}", "--onboot", "1", "--hostname", "files", "--tags", "files");
         await lab.Lab.Inside(vmid, "touch", "/var/tmp/hold");
@@ -236,7 +259,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     {
         await Vm(201, """{"agentless_vm":true,"platform_family":"debian"}""");
         await lab.BreakVm(201);
-        await lab.TurnRevertsOff(201);
+        await lab.AcceptDataLoss(201);
         await lab.Ends(lab.Start(201, """{"memory":true}"""), "rolled-back");
         Assert.Equal(LabCluster.Old, await lab.Lab.VmVersions(201));
         Assert.Contains("vmstate: ", lab.Conf(201));
@@ -275,7 +298,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         var row = await lab.Server.Until(() => lab.Server.Get("/api/agents/systemd-01"), one => one["os"] is not null, "its report");
         await Vm(202, $$"""{"vm_agent":"{{row["id"]}}"}""");
 
-        await lab.TurnRevertsOff(202);
+        await lab.AcceptDataLoss(202);
         var pause = lab.State("pause-202-rollback-locked");
         await File.WriteAllTextAsync(pause, "");
         var id = lab.Start(202);

@@ -329,6 +329,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
             unit safe.service '[Service]\nEnvironment=LD_PRELOAD=libssl.so.3\nExecStartPre=/bin/rm /run/token\nExecStart=/bin/sleep 1d'
             systemctl -q add-wants multi-user.target safe; {Start}; again libssl3t64
             """);
+        await lab.AcceptDataLoss(vmid, revert: true);
 
         await lab.Ends(Update(vmid), "rolled-back");
         await Inside(vmid, Start);

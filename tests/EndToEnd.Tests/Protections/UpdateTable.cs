@@ -199,6 +199,13 @@ internal static class UpdateTable
             shop '' "$bind"'; if (!fork) { while ($u->recv($q, 512)) { substr($q, 2, 2) = pack(q(n), 0x8400); $u->send($q) } exit }'
             await answers 8080; newer "$bind"
             """),
+        new("the DNS server that it uses itself crashes", Reverted, """
+            names; systemctl stop names; shop '' 'exec qw(perl /usr/local/bin/names) unless fork'; await getent hosts mirror.example
+            newer 'exit 1'
+            """)
+        {
+            Works = "getent hosts mirror.example",
+        },
         new("forwarding goes off", RolledBack, """
             unit router.service '[Service]\nType=oneshot\nExecStart=sh -c "echo 1 >/proc/sys/net/ipv4/ip_forward"'
             systemctl -q add-wants multi-user.target router; systemctl start router
@@ -226,7 +233,7 @@ internal static class UpdateTable
             Protection = """{"tries":1}""",
         },
 
-        // PostgreSQL writes to its data files when it stops, which forbids an automatic rollback unless the guest is isolated.
+        // Only an isolated guest is rolled back.
         new("PostgreSQL gets a broken configuration", Reported, """
             real postgresql 5432; update tuning 'echo x=y >/etc/postgresql/17/main/conf.d/x.conf; systemctl restart postgresql@17-main; :'
             """)

@@ -6,8 +6,8 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Domain.Schedules;
 
 /// <summary>Counts guests by what they have when an update breaks them. Each guest counts once.</summary>
-/// <param name="Undone">Those that get a snapshot, and go back to it by themselves.</param>
-/// <param name="SnapshotOnly">Those that get a snapshot, and that only a person rolls back: for a data volume, or by their rule.</param>
+/// <param name="Undone">Those that get a snapshot and may be rolled back automatically: while isolated, or by their rule.</param>
+/// <param name="SnapshotOnly">Those that get a snapshot, which only a user rolls back.</param>
 /// <param name="BackupOnly">Those that get a backup, which a person restores.</param>
 /// <param name="Nothing">Those that are updated without a snapshot or backup.</param>
 /// <param name="Refused">Those that are not updated, because they can't have the protection that is required.</param>
@@ -57,12 +57,7 @@ public sealed record WaysBack(int Undone, int SnapshotOnly, int BackupOnly, int 
             return Way.BackupOnly;
         }
 
-        var isUndone = policy.Rollback switch
-        {
-            RollbackRule.Never => false,
-            RollbackRule.WithData => true,
-            _ => ProtectionGaps.HasDataVolumes(seen.Disks) is false,
-        };
+        var isUndone = policy.Rollback is RollbackRule.WithData || Isolations.FindObstacle(member.Target, policy) is null;
         return isUndone ? Way.Undone : Way.SnapshotOnly;
     }
 }

@@ -50,7 +50,7 @@ internal static class ProtectionWords
         one.Rollback switch
         {
             RollbackRule.Never => "Only a user rolls back. ",
-            RollbackRule.WithData => "Data volumes are rolled back too. ",
+            RollbackRule.WithData => "A bad update is rolled back even if data is lost. ",
             _ => null,
         },
         one.NeverRestart is [_, ..] ? $"Never restarted: {string.Join(", ", one.NeverRestart)}. " : null,

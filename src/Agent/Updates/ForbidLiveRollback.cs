@@ -1,17 +1,16 @@
+using NannyOrleans.Agent.Repairs;
 using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Agent.Updates;
 
-/// <summary>Forbids an automatic rollback that would discard data, unless the guest's owner accepts the loss.</summary>
-internal sealed class CheckWrites : IUpdateStep
+/// <summary>Forbids the automatic rollback of a guest that clients could reach, unless its owner accepts the loss of their data.</summary>
+internal sealed class ForbidLiveRollback : IUpdateStep
 {
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
+        // A rollback that has begun makes its own last check, and has to put the guest back either way.
         var evidence = update.Evidence;
-
-        // An agent of an earlier release may have begun the rollback already.
-        var isTooLate = update.Journal.Has("ha") && !update.Journal.Has("writes");
-        if (!evidence.LeavesUnhealthy() || evidence.InDoubt || isTooLate || FindSnapshotTime(update) is not { } since)
+        if (!evidence.LeavesUnhealthy() || evidence.InDoubt || update.Journal.Has("ha") || FindSnapshotTime(update) is not { } since)
         {
             return;
         }
@@ -21,25 +20,13 @@ internal sealed class CheckWrites : IUpdateStep
             return;
         }
 
-        // No client could write to an isolated guest, so a rollback loses none of their data.
         if (update.Isolation is { } isolation && await isolation.HasHeld())
         {
             return;
         }
 
-        var loss = await update.Guard.FindLoss(since);
-
-        // A VM's host rolls it back after this job, so the job itself has to pause the services.
-        if (loss is null && update.Guest is null && evidence.NoRollback is null)
-        {
-            loss = await update.Guard.PauseUnlessWritten(since);
-            update.Evidence = evidence with { IsPaused = loss is null };
-        }
-
-        if (loss is not null)
-        {
-            update.Evidence = evidence with { NoRollback = evidence.NoRollback is { } other ? $"{other}; {loss}" : loss };
-        }
+        var loss = await new WrittenDataSearch(update.Checker, update.Journal).DescribeLoss(since);
+        update.Evidence = evidence with { NoRollback = evidence.NoRollback is { } other ? $"{other}; {loss}" : loss };
     }
 
     private static DateTimeOffset? FindSnapshotTime(ProtectedUpdate update)
