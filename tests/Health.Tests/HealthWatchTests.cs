@@ -11,6 +11,7 @@ namespace NannyOrleans.Health.Tests;
 public sealed class HealthWatchTests
 {
     private const string Shop = "unit shop.service";
+    private const string Resolved = "systemd-resolved.service";
     private const string Asks = "@password\tshop.service\n";
     private const string TlsAsks = "@password\ttls.service\n";
     private const string Site = "site on port 80\n";
@@ -22,6 +23,9 @@ public sealed class HealthWatchTests
     private static readonly string NoNames = "@dns\tmirror.example is not resolved\tsettings\t192.0.2.53\n";
     private static readonly string OwnAddress = "@address\t192.0.2.53\tstatic\n";
     private static readonly string DnsServer = Unit(run: "old") + Port(53);
+    private static readonly string Upstream = Unit(id: "unbound.service", run: "old");
+    private static readonly string FailedUpstream = Unit("failed", id: "unbound.service");
+    private static readonly string Stub = Unit(id: Resolved, run: "old") + Port(53, Resolved) + Socket(53, "3500007F");
 
     private static readonly string Engine = "@engine\t\t100/1\n";
     private static readonly string NewEngine = "@engine\t\t200/9\n";
@@ -89,14 +93,9 @@ public sealed class HealthWatchTests
         { "it fails in the guest with that address", Old + OwnAddress + Names, Unit("failed") + OwnAddress + NoNames, "evidence" },
         { "only that guest's lookups fail", Old + OwnAddress + Names, Old + OwnAddress + NoNames, "doubt" },
         { "a DNS server that the router forwards to fails", DnsServer + Names, Unit("failed", "exit-code") + NoNames, "evidence" },
-        {
-            "that server keeps running, and the router is away", DnsServer + Unit(id: "app.service", run: "old") + Names,
-            DnsServer + Unit("failed", id: "app.service") + NoNames, "doubt"
-        },
-        {
-            "systemd-resolved fails", Unit(id: "systemd-resolved.service", run: "old") + Names,
-            Unit("failed", id: "systemd-resolved.service") + NoNames, "evidence"
-        },
+        { "its upstream in the same guest fails", DnsServer + Upstream + Names, DnsServer + FailedUpstream + NoNames, "evidence" },
+        { "a unit fails beside systemd-resolved's stub", Stub + Upstream + Names, Stub + FailedUpstream + NoNames, "doubt" },
+        { "systemd-resolved fails", Stub + Names, Unit("failed", id: Resolved) + NoNames, "evidence" },
         { "the update changes the name server", Old + Names, Old + NoNames.Replace("settings", "others", StringComparison.Ordinal), "evidence" },
         { "a lease ends", "@route\tdhcp\n", string.Empty, "doubt" },
         { "a fixed route goes", "@route\town\n", string.Empty, "evidence" },

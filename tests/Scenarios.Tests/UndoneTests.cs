@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -94,6 +95,7 @@ public sealed class UndoneTests : IAsyncLifetime
 
         var update = await fleet.Install("own");
         await WaitsFor(update, $"rollback {rollback.Job.Id}");
+        Assert.Equal("rollback-under-way", (await fleet.Grains.RefuseDuringRollback(rollback.Operation.Target))?.Code);
         release.SetResult();
 
         await fleet.End(update);

@@ -60,10 +60,10 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
     public DateTimeOffset? FindLastStart() => RunningTasks.Recent(Tasks())
         .Where(task => task.Vmid == Vmid && task.Type is "vzstart" or "vzreboot").Max(task => (DateTimeOffset?)task.At);
 
-    /// <summary>Waits for a stop of this container that is still running, and says whether the container is stopped.</summary>
+    /// <summary>Waits for a shutdown of this container that is still running, and says whether the container is stopped.</summary>
     public async Task<bool> IsStoppedSoon()
     {
-        bool IsStopping() => RunningTasks.On(Node.Host).Any(task => task.Type is "vzstop" && task.Id == Vmid.ToString());
+        bool IsStopping() => RunningTasks.On(Node.Host).Any(task => task.Type is "vzshutdown" && task.Id == Vmid.ToString());
         await Node.Until(() => Task.FromResult(!IsStopping()), StartTimeout);
         return await IsStopped();
     }

@@ -156,7 +156,7 @@ internal static class ReleaseObstacles
 
         return new(
             NoSnapshot,
-            $"A backup is made instead of a snapshot, so a failed upgrade is not rolled back automatically. The cause: {noSnapshot}.",
+            $"A backup is made instead of a snapshot, so a failed upgrade can only be undone by a restore. The cause: {noSnapshot}.",
             "Remove the cause, or be ready to restore the backup in Proxmox VE.",
             Blocks: false);
     }

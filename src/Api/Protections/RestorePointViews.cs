@@ -48,7 +48,7 @@ internal static class RestorePointViews
             Note = NoteOf(option),
             Holds = option.ListHolds(now),
             RewindsServer = option.RewindsServer(),
-            LastChange = option.LastChange?.Value,
+            LastChange = option.Changes.Last?.Value,
             RemovalWarning = PointRemovals.Warning(option, all, guest),
             RemovalObstacle = PointRemovals.Obstacle(option, guest)?.Message,
         };

@@ -12,6 +12,7 @@ using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Campaigns;
+using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.FeatureLevels;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
@@ -95,6 +96,13 @@ internal static class RevertEndpoints
         if ((option.Refusal ?? await grains.RefusedByOlderRelease("A revert")) is { } refusal)
         {
             return refusal.ToResult()!;
+        }
+
+        // A VM with its own agent is rolled back by its host, so the two tasks would never meet in one outbox.
+        var guest = target.Machine?.Vm is null ? target : (await grains.ResolveGuest(id, who)).Guest;
+        if (guest?.Guest is not null && await grains.RefuseDuringRollback(guest.Id) is { } rollback)
+        {
+            return rollback.ToResult()!;
         }
 
         var campaign = machine.IsHost ? await grains.GetGrain<IClusterPatchOrchestrator>(machine.Cluster.Value).Get() : null;

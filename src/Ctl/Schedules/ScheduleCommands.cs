@@ -113,7 +113,7 @@ internal static class ScheduleCommands
         var sources = fields.List("--source", PatchOptions.SourceHelp,
             "SOURCE", nameof(ScheduleSpec.Options), nameof(PatchRequest.Sources));
         fields.Flag("--security", "Only security updates.", true, nameof(ScheduleSpec.Options), nameof(PatchRequest.SecurityOnly));
-        fields.Flag("--nightly", "For runs between weekly ones: keep their restore points, and reuse their backups.",
+        fields.Flag("--nightly", "For runs between weekly ones: keep their snapshots until these expire.",
             true, nameof(ScheduleSpec.Options), NightlyRuns.Option);
         fields.Flag("--exploited", "Only fixes of vulnerabilities that are known to be exploited.",
             true, nameof(ScheduleSpec.Options), nameof(Domain.Operations.PatchOptions.ExploitedOnly));

@@ -206,7 +206,7 @@ internal static class ReleaseCommands
 
         var ifUnhealthy = isKept
             ? "it is not rolled back. It is marked as unhealthy until you repair it or accept its state"
-            : "it is rolled back as its protection says";
+            : "it is not rolled back, unless its protection accepts the loss of data";
         screen.Say("A snapshot or backup is made first, and kept for at least 14 days. Services are interrupted during the upgrade. "
             + $"Then the container is stopped and started. If it is unhealthy afterwards, {ifUnhealthy}.");
     }

@@ -65,9 +65,7 @@ public static class NodeMachine
             new Refusal(WorkConflicts.Busy, "The host has other work."),
         _ when EarlierUpgrade(node, entry) is { } earlier =>
             new Refusal("update-under-way", $"Release upgrade {earlier.Job.Id} has not ended. Wait for it, or cancel it."),
-        _ when EarlierUndo(node, entry) is { } earlier => new Refusal(
-            earlier.Job is RollBackGuest ? "rollback-under-way" : "update-under-way",
-            $"This update is already being undone by task {earlier.Job.Id}. Wait for it, or cancel it."),
+        _ when EarlierUndo(node, entry) is { } earlier => WorkConflicts.RefuseSecondUndo(earlier.Operation),
         { Outbox.Count: >= OutboxLimit } => new Refusal("outbox-full", $"{OutboxLimit} tasks wait for this host already."),
         { Outbox.Count: >= DownloadTurns.OutboxLimit } when entry.Operation.Work is WorkKind.Download =>
             new Refusal("outbox-full", $"{DownloadTurns.OutboxLimit} tasks wait for this host already."),
@@ -101,7 +99,8 @@ public static class NodeMachine
                 return true;
             }
 
-            return first.Update == second.Update && (first.Packages is null || second.Packages?.Intersect(first.Packages).Any() is not false);
+            var sharesPackages = first.Packages is null || second.Packages is null || first.Packages.Intersect(second.Packages).Any();
+            return first.Update == second.Update && sharesPackages;
         }
     }
 

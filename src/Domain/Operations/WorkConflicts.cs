@@ -89,6 +89,11 @@ public static class WorkConflicts
     public static IEnumerable<WorkConflict> Of(WorkType asked, ConflictScope scope) =>
         All.Where(conflict => conflict.Asked == asked && conflict.Scope == scope);
 
+    /// <summary>Refuses a user's revert or rollback because of an earlier one that has not ended.</summary>
+    public static Refusal RefuseSecondUndo(OperationRecord earlier) => new(
+        earlier.Work is WorkKind.Rollback ? "rollback-under-way" : "update-under-way",
+        $"Task {earlier.Id} is already undoing or repairing an update of this machine. Wait for it, or cancel it.");
+
     /// <summary>Says which kind of work an operation is. Diagnoses and the other small jobs count as updates.</summary>
     public static WorkType TypeOf(OperationRecord operation)
     {

@@ -38,11 +38,21 @@ public sealed class GuestChanges(IEnumerable<OperationRecord> tasks)
         return new("guest-changed", "The guest has changed since this rollback was shown. List its restore points and confirm again.");
     }
 
-    // A rollback names its packages from the moment that it is queued.
-    private static bool HasChanged(OperationRecord task) =>
-        task.Work is WorkKind.Rollback ? task.Status is OperationStatus.Succeeded : HistoryTasks.ListNames(task).Any();
+    /// <summary>True when a user has rolled an update back. History has that a moment before the ledger does.</summary>
+    public bool HasRolledBack(JobId update) => changes.Any(task =>
+        task.Work is WorkKind.Rollback && (task.Follows == update || task.Undoes?.Any(undone => undone.Update == update) is true));
 
-    // History has a rollback a moment before the ledger does, and a second request can arrive in between.
+    private static bool HasChanged(OperationRecord task)
+    {
+        // A rollback names its packages from the moment that it is queued.
+        if (task.Work is WorkKind.Rollback)
+        {
+            return task.Status is OperationStatus.Succeeded;
+        }
+
+        return HistoryTasks.ListNames(task).Any() || task.Evidence?.RolledBack is true;
+    }
+
     private bool IsUndone(RollbackOption option, MachineUpdates ledger)
     {
         if (option.Update is not { } update)
@@ -50,6 +60,6 @@ public sealed class GuestChanges(IEnumerable<OperationRecord> tasks)
             return changes.FirstOrDefault() is { Work: WorkKind.Rollback } last && last.CreatedAt >= option.Point.At;
         }
 
-        return new UndoChoices(update, ledger).IsUndone || changes.Any(task => task.Work is WorkKind.Rollback && task.Follows == update.Id);
+        return new UndoChoices(update, ledger).IsUndone || HasRolledBack(update.Id);
     }
 }

@@ -36,8 +36,8 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
     /// <summary>Of such a point: the probes that passed before the guest became worse. Its own update knows them as failing.</summary>
     public IReadOnlyList<ProbeResult> MustPass { get; init; } = [];
 
-    /// <summary>The guest's <see cref="GuestChanges.Last"/>.</summary>
-    public JobId? LastChange { get; init; }
+    /// <summary>The guest's changes at the time when it was listed.</summary>
+    public GuestChanges Changes { get; init; } = new([]);
 
     /// <summary>Marks the points of a guest by its ledger. Only the last good one is the default of a guest that is worse.</summary>
     /// <param name="options">Its points, newest first.</param>

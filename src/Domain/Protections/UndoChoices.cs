@@ -53,9 +53,9 @@ public sealed class UndoChoices(OperationRecord update, MachineUpdates ledger)
     /// <summary>Finds the newest snapshot or backup from before it, which loses the least.</summary>
     /// <param name="options">The guest's restore points, newest first.</param>
     /// <param name="isBackup">True for a backup, false for a snapshot.</param>
-    public Outcome<RollbackOption> FindRestorePoint(IEnumerable<RollbackOption> options, bool isBackup)
+    public Outcome<RollbackOption> FindRestorePoint(IReadOnlyList<RollbackOption> options, bool isBackup)
     {
-        if (IsUndone)
+        if (IsUndone || options.Any(option => option.Changes.HasRolledBack(update.Id)))
         {
             return RefuseUndone();
         }

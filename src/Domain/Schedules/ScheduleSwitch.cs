@@ -10,7 +10,7 @@ public sealed record ScheduleSwitch(string Name, ScheduleAction? Action)
     /// <summary>Installs only the fixes of exploited vulnerabilities.</summary>
     public static readonly ScheduleSwitch ExploitedOnly = new(ExploitedFixes.Option, Action: null);
 
-    /// <summary>Keeps the weekly runs' restore points and reuses their backups.</summary>
+    /// <summary>Keeps the weekly runs' snapshots.</summary>
     public static readonly ScheduleSwitch Nightly = new(NightlyRuns.Option, ScheduleAction.PatchGuests);
 
     /// <summary>Also reboots machines that use outdated libraries.</summary>

@@ -331,7 +331,8 @@ public sealed class Coverage
         if (LackingNightly is { } weekly)
         {
             var allows = $"A new schedule, {NightlyName}, installs security updates every night on the guests of {weekly.Name}, two hours "
-                + "before its time of day. It reboots nothing, keeps the weekly restore points, and reuses the weekly backups.";
+                + "before its time of day. It reboots nothing and keeps the weekly snapshots. A guest without snapshots is backed up "
+                + "on each night with something to install.";
             yield return new(
                 OfferNames.Nightly, "Install security updates every night", "all guests (security updates every night)", [allows]);
         }

@@ -103,14 +103,20 @@ public static class Conflicts
     public static Task<Refusal?> WorkOnRestorePoints(this IGrainFactory grains, string guest, string inside) =>
         FindConflict(grains, WorkType.Rollback, guest, inside, countsCancelled: true);
 
+    /// <summary>Refuses a user's revert while a rollback of the guest has not ended; null when there is none.</summary>
+    public static async Task<Refusal?> RefuseDuringRollback(this IGrainFactory grains, string guest)
+    {
+        var unended = await grains.GetGrain<IOperationsGrain>(0).List(UnendedRollbacks(guest));
+        return unended.Operations is [var rollback, ..] ? WorkConflicts.RefuseSecondUndo(rollback) : null;
+    }
+
+    private static OperationQuery UnendedRollbacks(string guest) =>
+        new(OperationKind.Rollback, 0, 1) { Target = guest, Statuses = [OperationStatus.Pending, OperationStatus.Running] };
+
     private static async Task<Refusal?> FindConflict(
         IGrainFactory grains, WorkType asked, string guest, string inside, bool countsCancelled)
     {
-        var rollbacks = new OperationQuery(OperationKind.Rollback, 0, 1)
-        {
-            Target = guest,
-            Statuses = [OperationStatus.Pending, OperationStatus.Running],
-        };
+        var rollbacks = UnendedRollbacks(guest);
         foreach (var conflict in WorkConflicts.Of(asked, ConflictScope.Machine))
         {
             var query = conflict.Present switch

@@ -20,8 +20,30 @@ public static class RollbackRequests
     private const int RollbacksRead = 20;
 
     /// <summary>Lists what a guest can go back to, newest first.</summary>
-    public static async Task<RollbackOption[]> RollbackOptions(this IGrainFactory grains, Target target) =>
-        (await grains.ReadOptions(target, await grains.Inside(target))).Options;
+    public static async Task<RollbackOption[]> RollbackOptions(this IGrainFactory grains, Target target)
+    {
+        var operations = grains.GetGrain<IOperationsGrain>(0);
+        var inside = await grains.Inside(target);
+        var updates = await operations.List(new(OperationKind.Patch, 0, UpdatesRead) { Target = inside.Id, Mode = PatchMode.Apply });
+        var rollbacks = await operations.List(new(OperationKind.Rollback, 0, RollbacksRead) { Target = target.Id });
+        var ledger = FollowUpProbes.LedgerOf(inside);
+        OperationRecord? cause = null;
+        if (UpdateLedger.LastGoodBefore(ledger) is { } update)
+        {
+            cause = await grains.GetGrain<IOperationGrain>(update.Value).Get();
+        }
+
+        var removals = await grains.Removals(target);
+        var options = RollbackOption.All(target.Guest!.Seen, updates.Operations, [.. rollbacks.Operations.Take(1)], removals);
+        if (options.Any(option => option.Point.Needs is not null))
+        {
+            var storages = (await grains.GetGrain<IClusterGrain>(target.Cluster.Value).Overview()).Storages;
+            options = [.. options.Select(option => option.CheckSpace(target.Guest.Seen, target.Node.Name, storages))];
+        }
+
+        var changes = new GuestChanges(updates.Operations.Concat(rollbacks.Operations));
+        return [.. RollbackOption.Marked(options, ledger, cause).Select(option => option with { Changes = changes })];
+    }
 
     /// <summary>Finds the task that has removed a restore point, or is at it; null when there is none.</summary>
     public static async Task<OperationRecord?> FindRemoval(this IGrainFactory grains, Target target, string point)
@@ -63,17 +85,16 @@ public static class RollbackRequests
             return deleted;
         }
 
-        // Running work is looked for first, so that a task that ends in between is among the changes.
+        // Running work is looked for first, so that a task that ends in between is among the guest's changes.
         var inside = await grains.Inside(target);
         var conflict = await grains.ConflictOnGuest(WorkType.Rollback, target.Id, inside.Id);
-        var (options, changes) = await grains.ReadOptions(target, inside);
-        if (options.FirstOrDefault(option => option.Point.Name == point) is not { } chosen)
+        if ((await grains.RollbackOptions(target)).FirstOrDefault(option => option.Point.Name == point) is not { } chosen)
         {
             return new Refusal("no-restore-point", $"to: {target.Guest!.Name} has no such snapshot or backup. List its restore points.");
         }
 
         var refusal = chosen.Obstacle(target, inside) ?? conflict
-            ?? changes.RefuseOutdated(chosen, lastChange, FollowUpProbes.LedgerOf(inside));
+            ?? chosen.Changes.RefuseOutdated(chosen, lastChange, FollowUpProbes.LedgerOf(inside));
         if (refusal is not null)
         {
             return refusal;
@@ -84,31 +105,6 @@ public static class RollbackRequests
         var rollback = UpdateCommands.AfterRollback(
             chosen.Prepare(id, target, requestedBy, now, moveBackupJobs), chosen, settings, hasOwnAgent: inside.Machine is not null);
         return RememberedRollbacks.WithLostUpdate(rollback, chosen, inside, await grains.LastRestore().Get());
-    }
-
-    private static async Task<(RollbackOption[] Options, GuestChanges Changes)> ReadOptions(
-        this IGrainFactory grains, Target target, Target inside)
-    {
-        var operations = grains.GetGrain<IOperationsGrain>(0);
-        var updates = await operations.List(new(OperationKind.Patch, 0, UpdatesRead) { Target = inside.Id, Mode = PatchMode.Apply });
-        var rollbacks = await operations.List(new(OperationKind.Rollback, 0, RollbacksRead) { Target = target.Id });
-        var ledger = FollowUpProbes.LedgerOf(inside);
-        OperationRecord? cause = null;
-        if (UpdateLedger.LastGoodBefore(ledger) is { } update)
-        {
-            cause = await grains.GetGrain<IOperationGrain>(update.Value).Get();
-        }
-
-        var removals = await grains.Removals(target);
-        var options = RollbackOption.All(target.Guest!.Seen, updates.Operations, [.. rollbacks.Operations.Take(1)], removals);
-        if (options.Any(option => option.Point.Needs is not null))
-        {
-            var storages = (await grains.GetGrain<IClusterGrain>(target.Cluster.Value).Overview()).Storages;
-            options = [.. options.Select(option => option.CheckSpace(target.Guest.Seen, target.Node.Name, storages))];
-        }
-
-        var changes = new GuestChanges(updates.Operations.Concat(rollbacks.Operations));
-        return ([.. RollbackOption.Marked(options, ledger, cause).Select(option => option with { LastChange = changes.Last })], changes);
     }
 
     private static async Task<OperationRecord[]> Removals(this IGrainFactory grains, Target target)

@@ -135,6 +135,9 @@ public sealed record CheckId(CheckType Type, string Name = "", int Port = 0)
     /// <inheritdoc cref="CheckType.ReleaseUpgrade"/>
     public static CheckId ReleaseUpgrade { get; } = new(CheckType.ReleaseUpgrade);
 
+    /// <summary>The unit of systemd-resolved.</summary>
+    public static CheckId Resolver { get; } = Unit("systemd-resolved.service");
+
     /// <inheritdoc cref="CheckType.NameResolution"/>
     public static CheckId NameResolution { get; } = new(CheckType.NameResolution);
 

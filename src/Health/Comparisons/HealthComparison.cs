@@ -13,7 +13,6 @@ public sealed class HealthComparison(IReadOnlyList<HealthResult> before, Machine
 {
     private const int DnsPort = 53;
 
-    private static readonly CheckId Resolver = CheckId.Unit("systemd-resolved.service");
     private static readonly CheckId DockerService = CheckId.Unit("docker.service");
     private static readonly CheckId DockerProxy = CheckId.Process("docker-proxy");
 
@@ -43,11 +42,14 @@ public sealed class HealthComparison(IReadOnlyList<HealthResult> before, Machine
                 finding is { Id.IsPort: true, Weight: Weight.Starting } ? finding with { Weight = Weight.Unsteady } : finding);
         }
 
-        // Even a lookup that is sent to another machine may come back here, because routers often forward to the local DNS server.
-        if (HasLostDnsServer(findings))
+        // A DNS server's lookups may come back to it even if they go to another machine, because routers often forward them.
+        if (WasDnsServer() && findings.Exists(finding => finding.Weight is Weight.Evidence or Weight.Unsteady))
         {
             findings = findings.ConvertAll(finding =>
-                finding.Id == CheckId.NameResolution && finding.Weight is Weight.Outside ? finding with { Weight = Weight.Doubt } : finding);
+            {
+                var isOutsideLookup = finding.Id == CheckId.NameResolution && finding.Weight is Weight.Outside;
+                return isOutsideLookup ? finding with { Weight = Weight.Doubt } : finding;
+            });
         }
 
         return new AnswerWeighing(earlier, observed, Ignored, IsBusy).Weigh(findings);
@@ -69,12 +71,9 @@ public sealed class HealthComparison(IReadOnlyList<HealthResult> before, Machine
         return now.Kind is ProbeKind.Outside ? Weight.Outside : Weight.Doubt;
     }
 
-    // The port of a stopped container has no finding of its own.
-    private bool HasLostDnsServer(List<Finding> findings)
-    {
-        var lost = findings.Select(finding => finding.Id).Concat(earlier.Keys.Except(present.Keys).Except(Ignored));
-        return lost.Any(id => id == Resolver || (id.IsPort && id.Port is DnsPort));
-    }
+    // systemd-resolved listens on loopback in many guests, and only passes queries on.
+    private bool WasDnsServer() => earlier.Values.Any(port =>
+        port.Id.IsPort && port.Id.Port is DnsPort && !Ignored.Contains(port.Id) && (port.IsPublic || port.Owner != CheckId.Resolver));
 
     private Finding? Compare(CheckId id)
     {

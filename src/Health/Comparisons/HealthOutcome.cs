@@ -51,7 +51,7 @@ public sealed record HealthOutcome(IReadOnlyList<HealthResult> Failed, string? D
             return "a service waits for a password, and would do so after a rollback too; restart it in a terminal of the guest";
         }
 
-        if (weights.Contains(Weight.Outside))
+        if (weights.Contains(Weight.Outside) && findings.All(finding => finding.Id != CheckId.Resolver))
         {
             return "the cause may be outside the guest, such as a DNS server or DHCP server that does not answer";
         }

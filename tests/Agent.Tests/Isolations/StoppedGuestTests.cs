@@ -1,3 +1,4 @@
+using System.Globalization;
 using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Tests.Protections;
@@ -29,6 +30,21 @@ public sealed class StoppedGuestTests : IDisposable
         var silence = new HealthOutcome([new(CheckId.Machine, FailureType.Stopped)], Doubt: null);
 
         Assert.Equal(isOwners, await GuestInterference.Find(new(host.Node, new(100)), silence, since) is not null);
+    }
+
+    [Fact]
+    public async Task A_shutdown_that_has_outlived_its_agent_is_waited_for()
+    {
+        var started = long.Parse(File.ReadAllText("/proc/self/stat").Split(") ")[^1].Split(' ')[19], CultureInfo.InvariantCulture);
+        host.Files.Runs(100);
+        host.Files.Write("var/log/pve/tasks/active", $"UPID:pve1:{Environment.ProcessId:X8}:{started:X8}:1:vzshutdown:100:root@pam: 0\n");
+        host.Clock.OnWait = () =>
+        {
+            host.Files.Runs();
+            host.Files.Write("var/log/pve/tasks/active", string.Empty);
+        };
+
+        Assert.True(await new PveGuest(host.Node, new(100)).IsStoppedSoon());
     }
 
     [Fact]

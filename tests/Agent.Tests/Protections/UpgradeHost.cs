@@ -87,7 +87,8 @@ internal sealed class UpgradeHost : IAsyncDisposable
             Source = "release",
             HasStages = true,
             Protection = new(
-                new() { Method = ProtectionMethod.SnapshotOrBackup, Rollback = RollbackRule.WithData, SettleSeconds = 0, Tries = 1 }, "admin"),
+                new() { Method = ProtectionMethod.SnapshotOrBackup, Rollback = RollbackRule.WithData, SettleSeconds = 0, Tries = 1 },
+                "admin"),
         };
     }
 

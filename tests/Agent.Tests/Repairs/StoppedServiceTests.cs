@@ -37,11 +37,11 @@ public sealed class StoppedServiceTests
     }
 
     [Theory]
-    [InlineData("1", "", true, false)]
-    [InlineData("$now", "", false, true)]
-    [InlineData("1", "written\t/opt/mail/data\n", false, false)]
+    [InlineData("1", "", true)]
+    [InlineData("$now", "", false)]
+    [InlineData("1", "written\t/opt/mail/data\n", false)]
     public async Task After_a_failed_command_only_an_untouched_service_is_started_and_its_log_survives_a_rollback(
-        string programChangedAt, string written, bool isStarted, bool isRolledBack)
+        string programChangedAt, string written, bool isStarted)
     {
         await using var host = await StartHost();
         host.Files.Write("written", written);
@@ -58,7 +58,7 @@ public sealed class StoppedServiceTests
             Protection = job.Protection! with { Policy = job.Protection.Policy with { Revert = true } },
         });
 
-        Assert.Equal((isStarted, isRolledBack), (host.Trace.Contains("repair dovecot"), report.Evidence!.RolledBack));
+        Assert.Equal((isStarted, !isStarted), (host.Trace.Contains("repair dovecot"), report.Evidence!.RolledBack));
         Assert.Contains(Secret, report.StandardError);
     }
 

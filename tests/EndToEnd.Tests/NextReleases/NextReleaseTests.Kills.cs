@@ -54,6 +54,7 @@ public sealed partial class NextReleaseTests
         foreach (var step in (string[])["snapshot-locked", Installing, "shutdown", "start"])
         {
             var old = await shared.Start(Hook);
+            await shared.Lab.AcceptDataLoss(old.Vmid);
 
             var ended = await KilledAt(victim, old, old.Vmid, step, () => old.Upgrade());
 

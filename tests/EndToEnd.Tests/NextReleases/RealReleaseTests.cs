@@ -77,7 +77,6 @@ public sealed class RealReleaseTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Empty(old.Leftovers());
         await old.WasHeardAndNoCopy();
 
-        // The scripts of a whole release edit files in /etc, which count as data.
         await lab.Put($"{Vmid}", """{"rollback":"with-data"}""");
         var upgrade = await Timed("upgrade", old.Ends(old.Upgrade(), "rolled-back"));
         Assert.Contains("dovecot", $"{upgrade["failure"]!["message"]}");

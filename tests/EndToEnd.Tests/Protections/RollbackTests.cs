@@ -49,7 +49,8 @@ public sealed class RollbackTests(ProtectionLab lab)
         Assert.Equal("order\n", await lab.Lab.Inside(vmid, "cat", "/opt/orders/logs/audit.log"));
 
         var point = (await lab.Points(vmid, all => all.Count is 1))[0]!;
-        var confirmed = new JsonObject { ["agent_id"] = $"{vmid}", ["to"] = $"{point["name"]}", ["last_change"] = $"{point["last_change"]}" };
+        var lastChange = $"{point["last_change"]}";
+        var confirmed = new JsonObject { ["agent_id"] = $"{vmid}", ["to"] = $"{point["name"]}", ["last_change"] = lastChange };
         Assert.Contains("is rolled back", await lab.Ctl("rollback", $"{vmid}", "--yes"));
         var (_, refusal) = await lab.Server.Send(HttpMethod.Post, "/api/rollbacks", confirmed);
         Assert.Equal(("already-undone", 1), ($"{refusal!["code"]}", lab.Tasks("vzrollback", vmid)));

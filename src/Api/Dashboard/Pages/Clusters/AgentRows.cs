@@ -47,9 +47,6 @@ internal static class AgentRows
     /// <summary>A filter: the guests of a cluster.</summary>
     public static string GuestsOf(ClusterId cluster) => $"proxmox_role=='guest'&&id~{AgentFilter.Quote($"{cluster}-")}";
 
-    /// <summary>Whether a guest has volumes beside the first, which a rollback takes back too; null when its disks are not known.</summary>
-    public static bool? HasDataVolumes(GuestRow guest) => ProtectionGaps.HasDataVolumes(guest.Disks);
-
     /// <summary>Where a row's page is.</summary>
     public static string PageOf(AgentRow row) => PageLinks.ToMachine(row);
 
