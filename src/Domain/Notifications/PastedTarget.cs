@@ -7,9 +7,6 @@ namespace NannyOrleans.Domain.Notifications;
 /// <summary>Puts what people paste into the fields where sending expects it. No refusal repeats a value: it may be a secret.</summary>
 public static partial class PastedTarget
 {
-    /// <summary>Where a topic without a server is, as for ntfy's own programs.</summary>
-    public const string PublicNtfy = "https://ntfy.sh";
-
     private const int Longest = 2000;
 
     /// <summary>The target with plain fields, or a refusal with the wrong field as its code. Reading it again changes nothing.</summary>
@@ -47,20 +44,7 @@ public static partial class PastedTarget
     }
 
     /// <summary>What a person should know about how a target was understood; null when there is nothing.</summary>
-    public static string? Notice(NotificationTarget sent)
-    {
-        if (IsTopicAlone(sent))
-        {
-            return "The topic is at the public server ntfy.sh, where everybody who knows its name can read it. "
-                + "For your own server, give the whole address.";
-        }
-
-        return sent.Kind is "telegram" ? PastedTelegram.Notice(sent) : null;
-    }
-
-    /// <summary>Whether an ntfy target has a topic in the place of its address.</summary>
-    public static bool IsTopicAlone(NotificationTarget sent) =>
-        sent.Kind is "ntfy" && PastedText.Value(sent.Url) is { } url and not "localhost" && IsNtfyTopic(url);
+    public static string? Notice(NotificationTarget sent) => sent.Kind is "telegram" ? PastedTelegram.Notice(sent) : null;
 
     /// <summary>Whether ntfy takes a text as the name of a topic.</summary>
     public static bool IsNtfyTopic(string text) => NtfyTopic().IsMatch(text);
@@ -115,9 +99,10 @@ public static partial class PastedTarget
 
     private static Outcome<NotificationTarget> Ntfy(NotificationTarget target)
     {
-        if (IsTopicAlone(target))
+        // ntfy's own programs would send this to their public server, where anyone who guesses the topic can read it.
+        if (target.Url is not null && IsNtfyTopic(target.Url))
         {
-            target = target with { Url = $"{PublicNtfy}/{target.Url}" };
+            return new Refusal("url", "It must name the server and the topic, such as https://ntfy.example.org/my-topic.");
         }
 
         if (target.Url is not null && AddressWithSignIn().Match(target.Url) is { Success: true } address)

@@ -25,7 +25,7 @@ internal static class TargetFields
         var sent = read.Value;
         old = old is null ? null : PastedTarget.Read(old).Value ?? old;
         var target = WithoutEmpty(old is null ? sent : KeptFields.Fill(sent, old));
-        var wrong = TopicAloneProblem(pasted, target, old) ?? Problem(target);
+        var wrong = Problem(target);
         if (wrong is null && old is not null)
         {
             wrong = KeptFields.Exposed(sent, target, old);
@@ -83,19 +83,6 @@ internal static class TargetFields
             Topic = OrNull(target.Topic),
             Helo = OrNull(target.Helo),
         };
-    }
-
-    // What is meant for an own server must not go to the public one.
-    private static Refusal? TopicAloneProblem(NotificationTarget pasted, NotificationTarget target, NotificationTarget? old)
-    {
-        var wasElsewhere = old?.Url?.StartsWith($"{PastedTarget.PublicNtfy}/", StringComparison.Ordinal) is false;
-        var hasNewSecret = target.Secret is not null && target.Secret != old?.Secret;
-        if (PastedTarget.IsTopicAlone(pasted) && (wasElsewhere || hasNewSecret || TargetTrust.Of(target).IsOwn))
-        {
-            return new("url", "It must name the server too: https://ntfy.example.org/my-topic, or https://ntfy.sh/my-topic.");
-        }
-
-        return null;
     }
 
     private static Refusal? Problem(NotificationTarget target)

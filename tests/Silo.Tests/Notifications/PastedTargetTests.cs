@@ -33,7 +33,7 @@ public sealed class PastedTargetTests
     [InlineData("ntfy", "url=https://tk_1@n.lan/t", "url=https://n.lan/t|secret=tk_1")]
     [InlineData("ntfy", "url=https://:tk_1@n.lan/t", "url=https://n.lan/t|secret=tk_1")]
     [InlineData("ntfy", "url=https://n.lan:8443/t?email=a@b.c", "url=https://n.lan:8443/t?email=a@b.c")]
-    [InlineData("ntfy", "url=my-topic", "url=https://ntfy.sh/my-topic")]
+    [InlineData("ntfy", "url=ntfy.sh/my-topic", "url=https://ntfy.sh/my-topic")]
     [InlineData("ntfy", "url=ntfy:8080/t", "url=https://ntfy:8080/t")]
     [InlineData("ntfy", "url=<https://n.lan/t/json>", "url=https://n.lan/t")]
     [InlineData("ntfy", "url=https://n.lan/json", "url=https://n.lan/json")]
@@ -110,7 +110,7 @@ public sealed class PastedTargetTests
     [InlineData("ntfy", "url=https:/n.lan/t", "url", "http or https")]
     [InlineData("ntfy", "url=n.lan", "url", "end with the topic")]
     [InlineData("ntfy", "url=https://n.lan/my topic", "url", "end with the topic")]
-    [InlineData("ntfy", "url=my-topic|secret=tk_1", "url", "name the server")]
+    [InlineData("ntfy", "url=my-topic", "url", "name the server")]
     [InlineData("ntfy", "url=https://ann:pw@n.lan/t|user=bob", "user", "another user")]
     [InlineData("ntfy", "url=https://n.lan/t|topic=7", "topic", "end of its address")]
     [InlineData("ntfy", "url=https://n.lan/t|helo=a.lan", "helo", "Only email")]
@@ -233,8 +233,6 @@ public sealed class PastedTargetTests
     }
 
     [Theory]
-    [InlineData("ntfy", "url=my-topic", "public server ntfy.sh")]
-    [InlineData("ntfy", "url=ntfy.sh/my-topic", null)]
     [InlineData("telegram", "to=t.me/c/5/42", "set topic to 42")]
     [InlineData("telegram", "to=t.me/c/5/42|topic=42", null)]
     [InlineData("telegram", "to=t.me/c/5/42/99", null)]
