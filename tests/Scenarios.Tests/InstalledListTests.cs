@@ -91,7 +91,8 @@ public sealed class InstalledListTests : IAsyncLifetime
         await fleet.AddAgentInside(vm);
         fleet.Agents[0].Instead = Host;
         fleet.Agents[1].Instead = Script;
-        await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect("default", new() { Method = ProtectionMethod.Snapshot });
+        var protection = new Protection { Method = ProtectionMethod.Snapshot, Rollback = RollbackRule.WithData };
+        await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect("default", protection);
         await Check("own");
 
         installed = New;

@@ -235,7 +235,8 @@ public sealed class OutcomeTests : IAsyncLifetime
         fleet.Publish("shop");
         fleet.AtWork = work => work.Name is "cache" ? cacheMayEnd.Task : Task.FromResult(true);
         fleet.OtherSources = (name, job) => name is "db" ? Task.FromResult(Play(job)) : null;
-        await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect(ProtectionScopes.Default, new() { Method = ProtectionMethod.Snapshot });
+        var protection = new Protection { Method = ProtectionMethod.Snapshot, Rollback = RollbackRule.WithData };
+        await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect(ProtectionScopes.Default, protection);
     }
 
     private async Task Become(Func<Task>? whenWorse = null)

@@ -39,7 +39,7 @@ public sealed class UpdateCommandTests : IAsyncLifetime
 
         await fleet.ConnectHosts();
         var groups = fleet.Grains.GetGrain<IGroupsGrain>(0);
-        await groups.Protect(ProtectionScopes.Default, new() { Method = ProtectionMethod.Snapshot });
+        await groups.Protect(ProtectionScopes.Default, new() { Method = ProtectionMethod.Snapshot, Rollback = RollbackRule.WithData });
         Assert.Null(await groups.SetGuestSettings((await fleet.Machine(vm)).Id, Commands));
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.HealthChecks;
 using NannyOrleans.Agent.Tests.Protections;
+using NannyOrleans.Agent.Tests.Support;
 using NannyOrleans.Health.Checks;
 using NannyOrleans.Health.Comparisons;
 

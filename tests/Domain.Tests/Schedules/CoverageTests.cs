@@ -208,7 +208,7 @@ public sealed class CoverageTests
     }
 
     [Fact]
-    public void Only_a_guest_with_a_snapshot_and_one_volume_is_promised_to_be_undone()
+    public void Only_an_isolated_guest_with_a_snapshot_and_one_volume_is_promised_to_be_undone()
     {
         var chosen = Member(Container(104, "chosen"));
         FleetMember[] fleet =
@@ -224,7 +224,8 @@ public sealed class CoverageTests
         var scopes = new Dictionary<string, Protection> { [chosen.Target.Id] = new() { Method = ProtectionMethod.None } };
 
         Assert.Equal(new(0, 0, 0, 6, 0), WaysBack.Of(fleet, scopes, _ => null));
-        Assert.Equal(new(1, 2, 1, 1, 1), WaysBack.Of(fleet, ProtectionScopes.TurnedOn(scopes), _ => null));
+        Assert.Equal(new(0, 3, 1, 1, 1), WaysBack.Of(fleet, ProtectionScopes.TurnedOn(scopes), _ => null));
+        Assert.Equal(new(1, 2, 1, 1, 1), WaysBack.Of(fleet, ProtectionScopes.TurnedOn(scopes), _ => new() { Isolate = true }));
     }
 
     [Theory]
@@ -248,7 +249,7 @@ public sealed class CoverageTests
 
     private static FleetMember Member(GuestSeen seen, string? source = null, params string[] items)
     {
-        var view = View(Lab((Pve1, Taken(Pve1, Inventory(seen) with { Protects = true }))));
+        var view = View(Lab((Pve1, Taken(Pve1, Inventory(seen) with { Protects = true, Capabilities = [Capability.Isolation] }))));
         var node = view.Nodes.First(known => known.Name == Pve1) with { Hostname = "pve1" };
         var check = new PatchState(Id(1), Noon, 0, false, null);
         var guest = node.Guests![0];

@@ -57,7 +57,7 @@ public sealed record WaysBack(int Undone, int SnapshotOnly, int BackupOnly, int 
             return Way.BackupOnly;
         }
 
-        var isUndone = policy.Rollback is RollbackRule.WithData || Isolations.FindObstacle(member.Target, policy) is null;
-        return isUndone ? Way.Undone : Way.SnapshotOnly;
+        var mayBeIsolated = seen.Disks is not null && Isolations.FindObstacle(member.Target, policy) is null;
+        return mayBeIsolated || policy.Rollback is RollbackRule.WithData ? Way.Undone : Way.SnapshotOnly;
     }
 }

@@ -3,7 +3,6 @@ using NannyOrleans.Api.Attention;
 using NannyOrleans.Api.Dashboard.Calls;
 using NannyOrleans.Api.Dashboard.Shell;
 using NannyOrleans.Domain.Agents;
-using NannyOrleans.Domain.Protections;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Api.Dashboard.Pages.Clusters;
