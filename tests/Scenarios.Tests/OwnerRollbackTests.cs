@@ -4,7 +4,9 @@ using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Compliance;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;
+using NannyOrleans.Grains.Requests;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Protocol.Protections;
 
 namespace NannyOrleans.Scenarios.Tests;
 
@@ -52,6 +54,32 @@ public sealed class OwnerRollbackTests : IAsyncLifetime
         await fleet.RunNow(await fleet.Add(
             fleet.Nightly("check") with { When = "0 0 1 1 *", Action = ScheduleAction.Check, Patch = new(PatchMode.DryRun, [], "admin") }));
         Assert.Equal(["openssl"], await RunNight());
+    }
+
+    [Fact]
+    public async Task A_rollback_that_was_confirmed_earlier_is_refused()
+    {
+        await RunNight();
+        var snapshot = new RestorePoint(RestorePoint.NameFor(fleet.Done.Last(work => work.Installed.Count > 0).Job.Id), fleet.Now);
+        Host.Guests = [Host.Guests[0] with { Snapshots = [snapshot] }];
+        await fleet.Agents[0].Connect();
+        var shown = await fleet.Until(
+            async () => await fleet.Grains.RollbackOptions(await fleet.Machine("web")), options => options.Length is 1, "the snapshot");
+        Assert.Null(await Confirm());
+
+        await fleet.Pass(TimeSpan.FromSeconds(1));
+        Host.RollBack();
+        await fleet.Batch(PatchMode.DryRun);
+
+        Assert.Equal("guest-changed", await Confirm());
+
+        async Task<string?> Confirm()
+        {
+            var web = await fleet.Machine("web");
+            var rollback = await fleet.Grains.PrepareRollback(
+                fleet.NewId(), web, snapshot.Name, "admin", fleet.Now, lastChange: shown[0].Changes.Last);
+            return rollback.Refusal?.Code;
+        }
     }
 
     [Fact]

@@ -90,6 +90,6 @@ internal static class RepairSteps
             return new("rollback", Manual, "You decide whether to roll back to the snapshot, because clients may have written data since.");
         }
 
-        return new("rollback", Automatic, "An update that fails while the guest is isolated is rolled back. After any other, you decide.");
+        return new("rollback", Automatic, "A bad update is rolled back if the guest was isolated. After a live update, you decide.");
     }
 }

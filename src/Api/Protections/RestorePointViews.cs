@@ -34,6 +34,11 @@ internal static class RestorePointViews
             warning = $"It was made while the guest was unhealthy, so going back to it does not fix the guest. {warning}";
         }
 
+        if (option.Update is { } update && option.Changes.HasRolledBack(update.Id))
+        {
+            warning = $"Its update has already been rolled back. {warning}";
+        }
+
         if (option.RewindsServer())
         {
             warning += " The NannyOrleans server runs in this guest and will be offline for a moment. It forgets everything it has "
@@ -48,7 +53,7 @@ internal static class RestorePointViews
             Note = NoteOf(option),
             Holds = option.ListHolds(now),
             RewindsServer = option.RewindsServer(),
-            LastChange = option.Changes.Last?.Value,
+            LastChange = option.Changes.Last,
             RemovalWarning = PointRemovals.Warning(option, all, guest),
             RemovalObstacle = PointRemovals.Obstacle(option, guest)?.Message,
         };

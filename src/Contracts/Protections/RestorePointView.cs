@@ -31,7 +31,7 @@ public sealed record RestorePointView(
     /// <summary>True when this server runs in the guest, and forgets everything since this restore point.</summary>
     public bool RewindsServer { get; init; }
 
-    /// <summary>The ID of the guest's newest update, revert or rollback. Send it with a rollback, to confirm only this state.</summary>
+    /// <summary>Identifies the guest's newest update, revert or rollback. Send it with a rollback, to confirm only this state.</summary>
     public string? LastChange { get; init; }
 
     /// <summary>What its removal costs, for the person who decides.</summary>

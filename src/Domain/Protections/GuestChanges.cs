@@ -1,17 +1,31 @@
+using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Domain.Protections;
 
-/// <summary>The tasks that have changed what is installed in a guest. A confirmed rollback only holds until the next one.</summary>
+/// <summary>The changes to what is installed in a guest. A confirmed rollback only holds until the next one.</summary>
 /// <param name="tasks">The guest's updates, reverts and rollbacks.</param>
-public sealed class GuestChanges(IEnumerable<OperationRecord> tasks)
+/// <param name="holds">Its holds, which are the only record of an update that its owner has undone with another tool.</param>
+public sealed class GuestChanges(IEnumerable<OperationRecord> tasks, IEnumerable<ExceptionRecord> holds)
 {
-    private readonly OperationRecord[] changes = [.. tasks.Where(HasChanged).OrderByDescending(task => task.ReportedAt ?? task.CreatedAt)];
+    private readonly OperationRecord[] changes = [.. tasks.Where(HasChanged).OrderByDescending(EndOf)];
+    private readonly ExceptionRecord? newestUndo = holds.Where(hold => hold.Cause is HoldCause.RolledBack).MaxBy(hold => hold.CreatedAt);
 
-    /// <summary>The newest change; null when History has none.</summary>
-    public JobId? Last => changes.FirstOrDefault()?.Id;
+    /// <summary>Identifies the newest change; null when none is known.</summary>
+    public string? Last
+    {
+        get
+        {
+            if (changes is not [var task, ..])
+            {
+                return null;
+            }
+
+            return newestUndo?.CreatedAt > EndOf(task) ? newestUndo.Id.Value : task.Id.Value;
+        }
+    }
 
     /// <summary>Says why a rollback must not run on the strength of its request; null when it may.</summary>
     /// <param name="option">The restore point.</param>
@@ -19,14 +33,14 @@ public sealed class GuestChanges(IEnumerable<OperationRecord> tasks)
     /// <param name="ledger">The ledger of the guest, or of the machine inside it.</param>
     public Refusal? RefuseOutdated(RollbackOption option, string? confirmed, MachineUpdates ledger)
     {
-        if (confirmed is not null && confirmed == Last?.Value)
+        if (confirmed is not null && confirmed == Last)
         {
             return null;
         }
 
         if (IsUndone(option, ledger))
         {
-            var advice = confirmed is null ? "send the restore point's last_change" : "list the restore points and confirm again";
+            var advice = confirmed is null ? "send the restore point's last_change" : "start it again";
             return UndoChoices.RefuseUndone($"A rollback would discard what has been written since. If you still want one, {advice}.");
         }
 
@@ -35,12 +49,14 @@ public sealed class GuestChanges(IEnumerable<OperationRecord> tasks)
             return null;
         }
 
-        return new("guest-changed", "The guest has changed since this rollback was shown. List its restore points and confirm again.");
+        return new("guest-changed", "The guest has changed since this rollback was shown. If you still want it, start it again.");
     }
 
     /// <summary>True when a user has rolled an update back. History has that a moment before the ledger does.</summary>
     public bool HasRolledBack(JobId update) => changes.Any(task =>
         task.Work is WorkKind.Rollback && (task.Follows == update || task.Undoes?.Any(undone => undone.Update == update) is true));
+
+    private static DateTimeOffset EndOf(OperationRecord task) => task.ReportedAt ?? task.CreatedAt;
 
     private static bool HasChanged(OperationRecord task)
     {

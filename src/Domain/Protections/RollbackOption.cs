@@ -37,7 +37,7 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
     public IReadOnlyList<ProbeResult> MustPass { get; init; } = [];
 
     /// <summary>The guest's changes at the time when it was listed.</summary>
-    public GuestChanges Changes { get; init; } = new([]);
+    public GuestChanges Changes { get; init; } = new([], []);
 
     /// <summary>Marks the points of a guest by its ledger. Only the last good one is the default of a guest that is worse.</summary>
     /// <param name="options">Its points, newest first.</param>

@@ -15,6 +15,7 @@ namespace NannyOrleans.Grains.Clusters;
 public static class Conflicts
 {
     private const int MostDryRuns = 100;
+    private const int MostSteps = 100;
 
     /// <summary>True while something in a cluster keeps some work from beginning.</summary>
     /// <param name="grains">The control plane.</param>
@@ -108,6 +109,15 @@ public static class Conflicts
     {
         var unended = await grains.GetGrain<IOperationsGrain>(0).List(UnendedRollbacks(guest));
         return unended.Operations is [var rollback, ..] ? WorkConflicts.RefuseSecondUndo(rollback) : null;
+    }
+
+    /// <summary>Refuses a user's rollback while a revert in the machine has not ended; null when there is none.</summary>
+    public static async Task<Refusal?> RefuseDuringRevert(this IGrainFactory grains, string machine)
+    {
+        var query = UnendedRollbacks(machine) with { Kind = OperationKind.ProtectionStep, Take = MostSteps };
+        var unended = await grains.GetGrain<IOperationsGrain>(0).List(query);
+        var revert = unended.Operations.FirstOrDefault(task => task.Work is WorkKind.Revert && !task.CancelRequested);
+        return revert is null ? null : WorkConflicts.RefuseSecondUndo(revert);
     }
 
     private static OperationQuery UnendedRollbacks(string guest) =>

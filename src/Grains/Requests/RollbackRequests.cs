@@ -1,4 +1,5 @@
 using NannyOrleans.Domain;
+using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
@@ -7,6 +8,7 @@ using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Clusters;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Groups;
+using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
@@ -33,7 +35,8 @@ public static class RollbackRequests
             cause = await grains.GetGrain<IOperationGrain>(update.Value).Get();
         }
 
-        var removals = await grains.Removals(target);
+        var steps = await grains.ListSteps(target);
+        OperationRecord[] removals = [.. steps.Where(step => PointRemovals.PointOf(step) is not null)];
         var options = RollbackOption.All(target.Guest!.Seen, updates.Operations, [.. rollbacks.Operations.Take(1)], removals);
         if (options.Any(option => option.Point.Needs is not null))
         {
@@ -41,14 +44,17 @@ public static class RollbackRequests
             options = [.. options.Select(option => option.CheckSpace(target.Guest.Seen, target.Node.Name, storages))];
         }
 
-        var changes = new GuestChanges(updates.Operations.Concat(rollbacks.Operations));
+        var reverts = (inside.Id == target.Id ? steps : await grains.ListSteps(inside)).Where(step => step.Work is WorkKind.Revert);
+        var machine = ExceptionTarget.Of(inside.Cluster, inside.Guest?.Vmid, inside.Node.Name);
+        var holds = (await grains.GetHolds().All()).Where(hold => hold.Target == machine);
+        var changes = new GuestChanges([.. updates.Operations, .. rollbacks.Operations, .. reverts], holds);
         return [.. RollbackOption.Marked(options, ledger, cause).Select(option => option with { Changes = changes })];
     }
 
     /// <summary>Finds the task that has removed a restore point, or is at it; null when there is none.</summary>
     public static async Task<OperationRecord?> FindRemoval(this IGrainFactory grains, Target target, string point)
     {
-        var ofPoint = (await grains.Removals(target)).Where(task => PointRemovals.PointOf(task) == point);
+        var ofPoint = (await grains.ListSteps(target)).Where(task => PointRemovals.PointOf(task) == point);
         return ofPoint.FirstOrDefault(task => task.Status is OperationStatus.Succeeded || !task.Status.IsFinal());
     }
 
@@ -87,7 +93,8 @@ public static class RollbackRequests
 
         // Running work is looked for first, so that a task that ends in between is among the guest's changes.
         var inside = await grains.Inside(target);
-        var conflict = await grains.ConflictOnGuest(WorkType.Rollback, target.Id, inside.Id);
+        var conflict = await grains.ConflictOnGuest(WorkType.Rollback, target.Id, inside.Id)
+            ?? await grains.RefuseDuringRevert(inside.Id);
         if ((await grains.RollbackOptions(target)).FirstOrDefault(option => option.Point.Name == point) is not { } chosen)
         {
             return new Refusal("no-restore-point", $"to: {target.Guest!.Name} has no such snapshot or backup. List its restore points.");
@@ -107,10 +114,10 @@ public static class RollbackRequests
         return RememberedRollbacks.WithLostUpdate(rollback, chosen, inside, await grains.LastRestore().Get());
     }
 
-    private static async Task<OperationRecord[]> Removals(this IGrainFactory grains, Target target)
+    // Reverts and the removals of restore points are both stored as this kind.
+    private static async Task<IReadOnlyList<OperationRecord>> ListSteps(this IGrainFactory grains, Target target)
     {
         var query = new OperationQuery(OperationKind.ProtectionStep, 0, UpdatesRead) { Target = target.Id };
-        var steps = await grains.GetGrain<IOperationsGrain>(0).List(query);
-        return [.. steps.Operations.Where(step => PointRemovals.PointOf(step) is not null)];
+        return (await grains.GetGrain<IOperationsGrain>(0).List(query)).Operations;
     }
 }

@@ -120,7 +120,7 @@ internal static class TargetFields
 
         if (target.Kind is "ntfy" && !PastedTarget.IsNtfyTopic(Web(target.Url)!.Segments[^1].Trim('/')))
         {
-            return new("url", "It must end with the topic: https://ntfy.sh/my-topic. A topic has up to 64 letters, digits, - and _.");
+            return new("url", "It must end with the topic, such as /my-topic. A topic has up to 64 letters, digits, - and _.");
         }
 
         if (Web(target.Dashboard) is not { AbsoluteUri.Length: <= 200 })

@@ -78,7 +78,7 @@ public sealed class UndoTests(OwnFleet own) : IClassFixture<OwnFleet>
 
         (await fleet.Admin.PostJson("/api/rollbacks", confirmed)).IsProblem(409, "already-undone");
         (await fleet.Admin.PostJson("/api/rollbacks", unconfirmed)).IsProblem(409, "already-undone");
-        Assert.Contains("shop is rolled back", await fleet.Ctl("rollback", "shop", "--yes"));
+        Assert.Matches("(?s)has already been rolled back.*shop is rolled back", await fleet.Ctl("rollback", "shop", "--yes"));
         Assert.Equal(2, (await Read("rollbacks?agent_id=shop")).AsArray().Count);
     }
 
