@@ -40,7 +40,8 @@ internal sealed class DefaultSetup(BenchServer server)
     /// <summary>Installs a bad update, which must end with the given failure code.</summary>
     public async Task InstallBadUpdate(int vmid, bool mayRevert, string expectedCode)
     {
-        var request = new { agent_id = $"{vmid}", mode = "apply", restart_services = true, protection = new { revert = mayRevert } };
+        var protection = new { revert = mayRevert, rollback = mayRevert ? "without-data" : "with-data" };
+        var request = new { agent_id = $"{vmid}", mode = "apply", restart_services = true, protection };
         var id = (await Post("/api/patches", request)).GetProperty("operation_id");
         var task = await WaitFor($"/api/patches/{id}", answer => ReadText(answer, "status") is not ("pending" or "running"));
         if (!task.TryGetProperty("failure", out var failure) || ReadText(failure, "code") != expectedCode)

@@ -251,7 +251,9 @@ public sealed class RollbackTests(ProtectionLab lab)
 
         var crowded = await lab.Guest("bursting", breaks: null);
         await lab.Ends(lab.Start(crowded, """{"method":"backup","storage":"nas"}"""), null);
-        var restore = (await lab.Server.Get($"/api/agents/{crowded}/undo"))["ways"]!.AsArray().Last()!;
+        var restore = await lab.Server.Until(
+            async () => (await lab.Server.Get($"/api/agents/{crowded}/undo"))["ways"]!.AsArray().Last()!,
+            way => way["obstacle"] is not null, "the host to report the guest's new storage");
         Assert.StartsWith("Storage bursting has 3", $"{restore["obstacle"]}");
     }
 
