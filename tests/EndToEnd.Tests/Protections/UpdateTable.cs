@@ -206,7 +206,9 @@ internal static class UpdateTable
         {
             Works = "getent hosts mirror.example",
         },
-        new("forwarding goes off", RolledBack, """
+
+        // A router is never isolated.
+        new("forwarding goes off", Reported, """
             unit router.service '[Service]\nType=oneshot\nExecStart=sh -c "echo 1 >/proc/sys/net/ipv4/ip_forward"'
             systemctl -q add-wants multi-user.target router; systemctl start router
             shop; update routing 'echo 0 >/proc/sys/net/ipv4/ip_forward'
