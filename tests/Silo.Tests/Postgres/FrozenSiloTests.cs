@@ -34,10 +34,14 @@ public sealed class FrozenSiloTests(SharedPostgres postgres) : IDisposable
     {
         database = await postgres.NewDatabase();
         var port = Port.Free();
+
+        // Silos that start together can be too busy to answer a probe, and while only two are active, one vote declares a silo dead.
         await using var frozen = Start(port);
+        await frozen.Line(Up);
         await using var one = Start(Port.Free());
+        await one.Line(Up);
         await using var other = Start(Port.Free());
-        await Task.WhenAll(frozen.Line(Up), one.Line(Up), other.Line(Up));
+        await other.Line(Up);
         using var client = await Client();
         var grains = client.Services.GetRequiredService<IGrainFactory>();
         var silos = grains.GetGrain<IManagementGrain>(0);
