@@ -37,7 +37,8 @@ public sealed class FirstRunTests
         var onDir = new StagedGuest("pihole") { Differs = guest => guest with { NoSnapshot = "rootfs is on a storage of type dir" } };
         var gitea = new StagedGuest("gitea") { Sources = ["application"] };
         var vm = new StagedGuest("db") { Differs = guest => guest with { Type = GuestType.Qemu, OsType = "l26", QemuAgent = true } };
-        await fleet.AddCluster("home", new StagedHost("pve1", new("caddy"), gitea, onDir, vm));
+        var host = new StagedHost("pve1", new("caddy"), gitea, onDir, vm) { MoreCapabilities = [Capability.Isolation] };
+        await fleet.AddCluster("home", host);
         await Expect(list).ToContainTextAsync(
             "2 guests get a snapshot. By default, it is only rolled back automatically while clients are kept out. "
             + "1 guest gets only a backup");

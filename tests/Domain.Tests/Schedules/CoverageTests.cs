@@ -249,7 +249,8 @@ public sealed class CoverageTests
 
     private static FleetMember Member(GuestSeen seen, string? source = null, params string[] items)
     {
-        var view = View(Lab((Pve1, Taken(Pve1, Inventory(seen) with { Protects = true, Capabilities = [Capability.Isolation] }))));
+        var inventory = Inventory(seen) with { Protects = true, Capabilities = [Capability.Protection, Capability.Isolation] };
+        var view = View(Lab((Pve1, Taken(Pve1, inventory))));
         var node = view.Nodes.First(known => known.Name == Pve1) with { Hostname = "pve1" };
         var check = new PatchState(Id(1), Noon, 0, false, null);
         var guest = node.Guests![0];
