@@ -44,6 +44,7 @@ public sealed class FamilyLab : IAsyncLifetime
                 "podman" => "podman",
                 "apt" => "systemd",
                 "unattended" => "packages=cron,curl,needrestart,tzdata,unattended-upgrades", // the benchmark's base
+                "bind" => "packages=bind9,dpkg-repack",
                 "dnf" when UsesDnf5 => "family=dnf5",
                 _ => $"family={family}",
             };
@@ -56,7 +57,7 @@ public sealed class FamilyLab : IAsyncLifetime
         var script = family switch
         {
             "dnf5" => "dnf",
-            "unattended" => "apt",
+            "unattended" or "bind" => "apt",
             _ => family,
         };
         var container = new FamilyContainer(script, $"{directory}/hosts/pve1/usr/sbin/pct", Vmid);

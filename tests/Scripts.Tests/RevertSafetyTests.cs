@@ -1,6 +1,6 @@
 namespace NannyOrleans.Scripts.Tests;
 
-/// <summary>Which vendor updates may be reverted, with the real apt, systemd, PostgreSQL, Docker and Podman.</summary>
+/// <summary>Which updates may be reverted, with the real apt, systemd, PostgreSQL, Docker and Podman.</summary>
 [Collection(nameof(FamilyLab))]
 [Long]
 public sealed class RevertSafetyTests(FamilyLab lab)
@@ -26,6 +26,11 @@ public sealed class RevertSafetyTests(FamilyLab lab)
                 systemctl restart $1; while systemctl -q is-active $1; do sleep 0.1; done"
             printf '%s\nFilename: ./%s.deb\nSize: %s\nSHA256: %.64s\n\n' "$(dpkg-deb -f $deb)" $1 $(stat -c %s $deb) "$(sha256sum $deb)" \
                 >>/srv/new/Packages
+        }
+        release_as_debian() {
+            cd /srv/new
+            printf 'Origin: Debian\nLabel: Debian-Security\nSuite: stable-security\nVersion: 13\nDate: %s\nSHA256:\n %.64s %s Packages\n' \
+                "$(date -Ru)" "$(sha256sum Packages)" $(stat -c %s Packages) >Release
         }
 
         """;
@@ -60,6 +65,54 @@ public sealed class RevertSafetyTests(FamilyLab lab)
 
         Assert.Contains("quiet reverted", (await Run(container, $"{RevertRun.Reverting("quiet")} NANNY_FAILED_SERVICES=quiet")).States);
         await container.Run("systemctl is-active quiet");
+    }
+
+    [Fact]
+    public async Task Debians_new_upstream_version_of_a_service_is_only_reverted_if_its_data_is_unchanged()
+    {
+        var container = await Update("""
+            for name in shop python3.13 postgresql-18 mariadb; do
+                (version=1.0.1-1; app $name '' "save '/var/lib/$name/price'")
+            done
+            (version=1.1-1; app mariadb-10 '' 'save "/var/lib/mariadb-10/price"')
+            (version=1.0-1+deb13u1; app revision '' 'save "/var/lib/revision/price"')
+            app starter 'mkdir "/var/lib/starter/$_" for qw(cache logs); save "/var/lib/starter/a.db"' \
+                'save "/var/lib/starter/$_" for qw(cache/page logs/start.txt dhcpd.leases a.db-shm); open F, ">/var/lib/starter/a.db-wal"'
+            app writer '' 'save "/var/lib/writer/a.db-wal"'
+            release_as_debian
+            """);
+
+        var survey = await Run(container, RevertRun.Survey);
+
+        Assert.All(["shop", "mariadb-10", "writer"], package => Assert.Contains($"/var/lib/{package}/", survey.FindRisk(package)));
+        Assert.All(["python3.13", "postgresql-18", "mariadb", "revision", "starter"], package => Assert.Null(survey.FindRisk(package)));
+    }
+
+    // The new version runs long enough to write its key file and its journal.
+    [Fact]
+    public async Task A_point_release_of_BIND_that_crashes_is_reverted()
+    {
+        var container = await lab.Container("bind");
+        await container.Run(Functions + """
+            systemctl start named; cd "$(mktemp -d)"; dpkg-repack --generate bind9; cd dpkg-repack.*
+            sed -i 's/^Version: .*/Version: 1:9.99.1-1/' DEBIAN/control; mv usr/sbin/named usr/sbin/named.real
+            printf '#!/bin/sh\n(sleep 3; rndc managed-keys sync; rndc dumpdb; sleep 1; kill -SEGV $$) &\nexec named.real "$@"\n' \
+                >usr/sbin/named
+            chmod 755 usr/sbin/named; rm -f DEBIAN/md5sums; deb=/srv/new/bind9.deb; dpkg-deb -Znone --build . $deb
+            printf '%s\nFilename: ./bind9.deb\nSize: %s\nSHA256: %.64s\n\n' "$(dpkg-deb -f $deb)" $(stat -c %s $deb) "$(sha256sum $deb)" \
+                >/srv/new/Packages
+            release_as_debian
+            """);
+        (await container.PatchAfter($"export {RevertRun.Saving}")).Succeeded();
+        await container.Run("until [ $(systemctl show --value -p NRestarts named) != 0 ]; do sleep 0.2; done");
+
+        var survey = await Run(container, RevertRun.Survey);
+
+        Assert.NotEqual("", await container.Run($"find /var/cache/bind -type f -newer {RevertRun.Record}/release"));
+        Assert.Equal(0, (int)survey.Find("bind9")["data"]!["stable"]!);
+        Assert.Null(survey.FindRisk("bind9"));
+        Assert.Contains("bind9 reverted", (await Run(container, $"{RevertRun.Reverting("bind9")} NANNY_FAILED_SERVICES=named")).States);
+        await container.Run("rndc status");
     }
 
     [Fact]

@@ -113,7 +113,7 @@ internal sealed record PackageSurvey(IReadOnlyList<SurveyedPackage>? Packages, s
 
         // The script of an older server doesn't say whose data was moved, or which file was written.
         var written = LenientJson.Number(change, "changed_data") is 0 ? null : "a file";
-        return new(IsStableUpdate: false, LenientJson.Text(root, "migrated"), written, ExternalDatabase: null, Unsearched: null);
+        return new(KeepsFormats: false, LenientJson.Text(root, "migrated"), written, ExternalDatabase: null, Unsearched: null);
     }
 
     private static string[] ReadServices(JsonElement change, string member) =>

@@ -61,16 +61,26 @@ END
     timeout "$find_seconds" find -H "$find_root" -maxdepth "$find_depth" '(' "$@"
 }
 
+# An awk function that recognises caches, logs and DHCP leases. A directory only counts by its name below ROOT and below the second level,
+# because /mnt/cache may be a whole disk. Numbered "logs" are database journals.
+is_disposable='
+    function is_disposable(path, root,   below) {
+        if (path ~ /^\/var\/cache\// || (path ~ /^\/var\/log\// && root !~ /^\/var\/log\/./)) return 1
+        if (path ~ /[0-9][0-9][0-9][.]log$/) return 0
+        if (path ~ /[.]log([.][0-9])?$/ || path ~ /[-.]leases[46]?([.]csv)?([.][0-9]|~)?$/) return 1
+        below = tolower(root == "/" ? path : substr(path, length(root) + 1))
+        if (root == "/") sub(/^\/[^\/]*\/[^\/]*/, "", below)
+        return below ~ /\/[.]?cache\// || (below ~ /\/logs?\// && below !~ /[.](db|sqlite3?)(-wal)?$/)
+    }'
+
 # list_written_files MARK [ROOT]: prints up to 2000 written files and moved directories that may show a migration since the file MARK was
 # modified, and fails if the list may be incomplete. A revert discards nothing, so this leaves out what a service changes merely by
-# starting: logs, PID files, sockets and the times of their directories. Numbered "logs" count, because they are database journals.
+# starting: disposable files, PID files, sockets and the times of their directories.
 list_written_files() {
     changed_paths=$(list_changed_paths "$1" "${2:-/}")
     is_listed=$?
-    printf '%s\n' "$changed_paths" | awk -v root="${2:-/}" '
-        !sub(/^(file|moved)\t/, "") || /[.](pid|lock)$/ || (/^\/var\/log\// && root !~ /^\/var\/log\/./) { next }
-        /[.]log([.][0-9])?$/ && !/[0-9][0-9][0-9][.]log$/ { next }
-        ++count <= 2000'
+    printf '%s\n' "$changed_paths" | awk -v root="${2:-/}" "$is_disposable"'
+        sub(/^(file|moved)\t/, "") && !/[.](pid|lock)$/ && !is_disposable($0, root) && ++count <= 2000'
     return "$is_listed"
 }
 
@@ -142,6 +152,8 @@ omit_changes_by_update() {
             if (type[path] == "l") return owners[merge_usr(path)] || is_in_usr(path) || parent_of(path) == "/etc/ssl/certs"
             return (owners[merge_usr(path)] && age[path] != "newer") || has_packaged_content(path)
         }
+        # SQLite rebuilds the index of its write-ahead log whenever it opens a database, and creates that log or sets its owner.
+        function is_only_opened(path) { return path ~ /-shm$/ || (path ~ /-wal$/ && (size[path] == 0 || age[path] != "newer")) }
         # A deletion only shows in the time of its directory, so that time needs another explanation, such as a new entry.
         function explains_parent(path,    time) {
             if (!(parent_of(path) in modified) || path == "/") return 0
@@ -176,7 +188,7 @@ omit_changes_by_update() {
                 if (age[path] != "system" && type[path] != "d") {
                     if (type[path] !~ /[-l]/ || (path ~ /[.](pid|lock)$/ && size[path] <= 11)) continue
                     if (is_installed(path)) has_installed[parent_of(path)] = 1
-                    else print (type[path] == "l" ? "link" : "file") "\t" path
+                    else if (!is_only_opened(path)) print (type[path] == "l" ? "link" : "file") "\t" path
                 }
                 if (explains_parent(path)) is_explained[parent_of(path)] = 1
             }

@@ -14,7 +14,7 @@
 #   until      when it is removed, as a Unix time
 #   boot       when it is removed if the machine has not booted healthy since. Without this file, a boot makes no difference
 #   packages   the saved packages
-#   changes    name, old version, new version or -, source, 1 for an update within a stable release, file of the old version, its KiB
+#   changes    name, old version, new version or -, source, 1 if it needs no data check, file of the old version, its KiB
 #   added      the packages that the update installs for the first time
 #   users      package, unit, "runs" or "maps": the services that were using each package
 #   owned      package and path of each of their files
@@ -105,6 +105,7 @@ write_record() {
     awk -F '\t' '$2 == "" { print $1 }' "$work/plan" >"$record/added"
     list_owned_files >"$record/owned" 2>/dev/null
     list_users >"$record/users" 2>/dev/null
+    doubt_new_service_versions >"$work/doubted" && mv "$work/doubted" "$record/changes" || return 1
     locate_data >"$record/data" 2>/dev/null || rm -f "$record/data"
     list_data_layout | awk -F '\t' 'FILENAME == ARGV[1] { owned[$2] = 1; next } !($3 in owned)' "$record/owned" - >"$record/layout"
     note_package_state && describe_release >"$record/release" || return 1
@@ -193,6 +194,30 @@ describe_changes() {
         part == "plan" { describe($1, $3, is_stable_update(old[$1] "", $3, $5) && !($1 in is_taken_over) ? 1 : 0); next }
         { describe($1, "-", !has_unstable_successor) }' part=described "$work/described" part=taken-over "$work/taken-over" \
         part=before "$work/before" part=plan "$work/plan" part=removals "$work/removals"
+}
+
+# Their updates within a stable release keep all data formats: interpreters, whose programs belong to other packages, PostgreSQL, whose
+# series is in its name, and the system itself.
+format_keeping_sources='^((python|ruby|php|lua|tcl|dotnet|openjdk-|postgresql-)[0-9.]*|pypy3|perl|nodejs|erlang|mono|luajit|bash|dash'
+format_keeping_sources=$format_keeping_sources'|busybox|coreutils|postgresql-common|systemd|pve-.*|qemu-server)$'
+
+# Prints "changes" again. Even a stable release brings new upstream versions, and that of a service may migrate its data. A source is a
+# service if a unit runs one of its packages, or if it has a directory for data and either a unit or, as a web application does, PHP files.
+doubt_new_service_versions() {
+    awk -F '\t' -v OFS='\t' -v keepers="$format_keeping_sources" '
+        function upstream(version) { sub(/-[0-9][^-]*$|[+~]deb[0-9]+u[0-9]+$|ubuntu[0-9.]+$/, "", version); return version }
+        function series(version) { return match(version, /^([0-9]+:)?[0-9]+[.][0-9]+/) ? substr(version, 1, RLENGTH) : version }
+        part == "sources" { source[$1] = $4; next }
+        part == "users" { if ($3 == "runs") is_service[source[$1]] = 1; next }
+        part == "owned" {
+            if ($2 ~ /^\/(srv|var\/(lib|www))\/./) has_data[source[$1]] = 1
+            if ($2 ~ /[.](service|php)$/) has_code[source[$1]] = 1
+            next
+        }
+        ($4 in has_data) && ($4 in has_code) { is_service[$4] = 1 }
+        { keeps_formats = $4 ~ keepers || ($4 ~ /^mariadb(-[0-9.]+)?$/ && series($2) "" == series($3)) }
+        ($4 in is_service) && !keeps_formats && upstream($2) "" != upstream($3) { $5 = 0 }
+        { print }' part=sources "$record/changes" part=users "$record/users" part=owned "$record/owned" part=changes "$record/changes"
 }
 
 # Prints the packages whose new version comes from other packagers than the installed one.

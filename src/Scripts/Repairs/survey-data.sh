@@ -7,7 +7,7 @@
 #   external     a database that it uses and that can't be searched
 #   unsearched   a place whose search has failed
 #
-# Only moves are searched for an update within a stable release. A record of 0.1.0 has no file "data", so every write and move counts.
+# Only moves are searched for a package that needs no data check. A record of 0.1.0 has no file "data", so every write and move counts.
 
 survey_data() (
     export LC_ALL=C
@@ -119,9 +119,10 @@ has_committed_nothing() {
 # Prints each directory or file that is gone or replaced, with something new beside it, and 1 if it was only renamed. Files are compared
 # without their numbers and generated names are skipped, because services rotate those.
 list_moves() {
-    list_data_layout | awk -F '\t' -v OFS='\t' '
+    list_data_layout | awk -F '\t' -v OFS='\t' "$is_disposable"'
         { parent = name = $3; sub(/\/[^\/]*$/, "", parent); sub(/.*\//, "", name); is_listed[$3] = 1 }
         name ~ /[0-9][0-9][0-9][0-9][0-9]|^#|tmp|(^|[._-])(temp|lock|pid|sock|socket|logs?|wal|shm|journal|part)$/ { next }
+        is_disposable($3 ($1 == "d" ? "/" : ""), "/") { next }
         length(name) == 26 && name ~ /^0[0-9A-Z]*$/ { next }
         { if ($1 == "f") gsub(/[0-9]+/, "#", name); key = parent "/" name }
         part == "before" { inode[key] = $2; place[key] = parent; path[key] = $3; next }
