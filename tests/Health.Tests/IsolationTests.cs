@@ -32,6 +32,7 @@ public sealed class IsolationTests
     [InlineData("@database-host\tdb.lan\tcontainer", "a database on db.lan")]
     [InlineData("@database-host\t10.0.0.9\tconnection\n@own-name\t10.0.0.9", null)]
     [InlineData("@unsaved\tredis-server", "only in memory")]
+    [InlineData("@running\tdocker\taa\ttrue\tbridge\t", "started with --rm")]
     [InlineData("@swarm", "Docker swarm")]
     [InlineData("@direct-network\tlan", "container network lan")]
     [InlineData("@raw-socket\tdhclient", null)]
@@ -69,19 +70,55 @@ public sealed class IsolationTests
         Assert.Equal(isGateway, safety.FindObstacle(uplinks.Split(' '), runsCommand: false) is not null);
     }
 
+    [Theory]
+    [InlineData(514, "app.service", true, true)]
+    [InlineData(514, "app.service", false, false)]
+    [InlineData(10514, "rsyslog.service", true, true)]
+    [InlineData(41000, "rsyslog.service", true, false)] // it only forwards
+    [InlineData(5353, "avahi-daemon.service", true, false)]
+    public void A_guest_that_receives_messages_only_once_is_updated_live(int port, string unit, bool isPublic, bool isLive)
+    {
+        var kind = port > 32768 ? ProbeKind.Picked : (ProbeKind?)null;
+        var safety = Survey("", new HealthResult(CheckId.UdpPort(port)) { Owner = CheckId.Unit(unit), IsPublic = isPublic, Kind = kind });
+
+        Assert.Equal(isLive, safety.FindObstacle(["eth0"], runsCommand: false) is not null);
+    }
+
     [Fact]
-    public void Applications_are_restarted_but_database_servers_and_stopped_services_are_not()
+    public void Applications_and_database_servers_are_stopped_but_logins_and_jobs_are_not()
     {
         var safety = Survey(
-            "@running\tdocker\taa\tredis-server\tbridge\t\n@running\tdocker\tbb\tpostgres\tbridge\t",
+            "@running\tdocker\taa\tfalse\tbridge\t\n@running\tpodman\tbb\ttrue\tbridge\tshop.service",
             new(CheckId.Unit("shop.service")),
             new(CheckId.Unit("postgresql@17-main.service")),
             new(CheckId.Unit("ssh.service")),
             new(CheckId.Unit("import.service")) { Kind = ProbeKind.OneShot },
             new(CheckId.Unit("broken.service"), FailureType.Stopped));
 
+        Assert.Null(safety.FindObstacle(["eth0"], runsCommand: false));
         Assert.Equal(["shop"], safety.Services);
+        Assert.Equal(["postgresql@17-main"], safety.Databases);
         Assert.Equal(["docker:aa"], safety.Containers);
+    }
+
+    // The pause begins on Sunday the 3rd at 04:59:30 in the guest's time zone.
+    [Theory]
+    [InlineData("0 5 * * *", 1, true, true)]
+    [InlineData("0 3 * * *", 1, true, false)]
+    [InlineData("0 5 1 * sun", 1, true, true)]
+    [InlineData("0 5 1 * 1", 1, true, false)]
+    [InlineData("@reboot", 1, true, false)]
+    [InlineData("* * * * *", 1, false, false)]
+    [InlineData("@hourly", 10, false, true)]
+    [InlineData("0 5 * * *", 10, false, false)]
+    public void A_cron_job_is_named_unless_cron_catches_up_on_it(string schedule, int minutes, bool wasRestarted, bool isNamed)
+    {
+        var facts = FactSheet.Parse($"guest\n@cron\t/etc/crontab\t7\t{schedule}\n@zone\t+0200\nend");
+        var from = new DateTimeOffset(2027, 1, 3, 2, 59, 30, TimeSpan.Zero);
+
+        var skipped = SkippedCronJobs.List(facts, from, from.AddMinutes(minutes), wasRestarted);
+
+        Assert.Equal(isNamed ? ["line 7 of /etc/crontab"] : [], skipped);
     }
 
     [Theory]

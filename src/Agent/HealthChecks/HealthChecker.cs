@@ -108,6 +108,15 @@ internal sealed class HealthChecker(Host host, PveGuest? guest, ProtectionOrder 
         }
     }
 
+    /// <summary>Returns those of the checks that pass now, or all of them if the machine doesn't answer.</summary>
+    public async Task<ProbeResult[]> KeepPassing(IReadOnlyList<ProbeResult> before)
+    {
+        var results = before.ToChecks();
+        var observed = await Observer.Observe(results);
+        var passing = observed.Results.Where(result => result.Passed).Select(result => result.Id).ToHashSet();
+        return results.Where(result => observed.Silence is not null || !result.Passed || passing.Contains(result.Id)).ToProbes();
+    }
+
     /// <summary>Waits until a machine is as healthy as before a restart of its services. Says what is wrong if it isn't in time.</summary>
     public async Task<string?> WaitForRestart(IReadOnlyList<ProbeResult> before, TimeSpan limit, bool waitsUntilSteady = false)
     {

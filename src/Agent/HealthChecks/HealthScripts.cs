@@ -13,6 +13,7 @@ internal static class HealthScripts
 {
     private static readonly string[] FailureFacts = ["repair-services.sh", "observe-failure.sh"];
     private static readonly string[] IsolationFacts = ["observe.sh", "external-data.sh", "observe-isolation.sh"];
+    private static readonly string[] Pause = ["observe.sh", "pause-guest.sh"];
     private static readonly string[] ServiceRules = ["services.sh", "service-kinds.sh"];
     private static readonly string[] WriteRules = ["written-files.sh", "observe-writes.sh"];
 
@@ -39,11 +40,27 @@ internal static class HealthScripts
     /// <summary>Lists the facts that decide about an isolation.</summary>
     public static string[] ObserveIsolation() => Build(IsolationFacts, "observe_isolation", "isolation", []);
 
-    /// <summary>Restarts services and containers together, so that they save what they only have in memory.</summary>
-    public static string[] RestartApplications(IEnumerable<string> names) => Build(IsolationFacts, "restart_applications", "flush", names);
+    /// <summary>Holds back cron jobs and timers until <see cref="EndPause"/>, which the guest runs by itself after the limit.</summary>
+    public static string[] PauseJobs(TimeSpan limit) =>
+        Build(Pause, "pause_jobs", "pause", [((int)limit.TotalSeconds).ToString(CultureInfo.InvariantCulture), EndPause()[2]]);
 
-    /// <summary>Lists the terminals that were used since <see cref="RestartApplications"/>.</summary>
-    public static string[] ObserveTerminals() => Build(IsolationFacts, "observe_terminals", "terminals", []);
+    /// <summary>Stops the applications of a paused guest, and then its databases.</summary>
+    public static string[] StopApplications(IEnumerable<string> services, IEnumerable<string> databases, IEnumerable<string> containers) =>
+        Build(Pause, "stop_applications", "stop", [string.Join(' ', services), string.Join(' ', databases), string.Join(' ', containers)]);
+
+    /// <summary>Starts what <see cref="StopApplications"/> has stopped.</summary>
+    public static string[] StartApplications() => Build(Pause, "start_applications", "start", []);
+
+    /// <summary>Restarts services and containers together.</summary>
+    public static string[] RestartApplications(IEnumerable<string> services, IEnumerable<string> containers) =>
+        Build(Pause, "restart_applications", "restart", [string.Join(' ', services), string.Join(' ', containers)]);
+
+    /// <summary>Lists the logins and jobs that may have written since <see cref="PauseJobs"/>.</summary>
+    public static string[] ObservePause() => Build(Pause, "observe_pause", "paused", []);
+
+    /// <summary>Starts whatever is still stopped, and makes up for the jobs that were held back.</summary>
+    /// <param name="startsAgain">True to also start the applications whose start has failed without the network.</param>
+    public static string[] EndPause(bool startsAgain = false) => Build(Pause, "end_pause", "resume", startsAgain ? ["again"] : []);
 
     /// <summary>Takes fingerprints of these SQLite databases and of all open ones.</summary>
     public static string[] ObserveDatabases(IEnumerable<CheckId> databases) =>

@@ -1,5 +1,4 @@
 using Microsoft.Win32.SafeHandles;
-using NannyOrleans.Agent.Guests;
 using NannyOrleans.Agent.Inventories;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Protocol.Ids;
@@ -41,15 +40,6 @@ internal sealed class ContainerNetwork : IDisposable
         {
             throw new StepException($"its network namespace could not be checked: {PlainText.Of(failure.Message, 200)}");
         }
-    }
-
-    /// <summary>True while the namespace has one of these interfaces. It can still be read after its container has stopped.</summary>
-    /// <exception cref="StepException">Its interfaces could not be listed.</exception>
-    public async Task<bool> HasAny(PveNode node, IEnumerable<string> interfaces)
-    {
-        var table = await node.Run("nsenter", $"--net={Path}", "cat", "/proc/net/dev");
-        var names = table.Split('\n').Select(line => line.Split(':')[0].Trim()).ToArray();
-        return names.Contains("lo") ? names.Intersect(interfaces).Any() : throw new StepException("it lists no interfaces");
     }
 
     public void Dispose() => handle.Dispose();

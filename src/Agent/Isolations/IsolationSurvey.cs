@@ -21,8 +21,14 @@ internal sealed record IsolationPlan(string? Obstacle)
     /// <summary>The control group of the update; null if there is an obstacle.</summary>
     public string? UpdateGroup { get; init; }
 
-    /// <summary>The services and containers that are restarted before the snapshot.</summary>
-    public IReadOnlyList<string> Restarts { get; init; } = [];
+    /// <inheritdoc cref="IsolationSafety.Services"/>
+    public IReadOnlyList<string> Services { get; init; } = [];
+
+    /// <inheritdoc cref="IsolationSafety.Databases"/>
+    public IReadOnlyList<string> Databases { get; init; } = [];
+
+    /// <inheritdoc cref="IsolationSafety.Containers"/>
+    public IReadOnlyList<string> Containers { get; init; } = [];
 }
 
 /// <summary>Finds out whether a guest can be isolated, without changing it. Whatever can't be found out is an obstacle.</summary>
@@ -109,14 +115,21 @@ internal sealed class IsolationSurvey(PveGuest guest, PatchJob job, HealthChecke
 
         var safety = new IsolationSafety(checks, await checker.Observer.ReadFacts(HealthScripts.ObserveIsolation(), ScriptSeconds));
         var obstacle = safety.FindObstacle(interfaces, runsCommand: job.Applications is not null)
-            ?? await FindRebootObstacle() ?? await FindSparedService(safety.Services);
+            ?? await FindRebootObstacle() ?? await FindSparedService([.. safety.Services, .. safety.Databases]);
         var group = obstacle is null ? await LocateUpdateGroup(safety) : null;
         if (obstacle is null && group is null)
         {
             obstacle = "its update's connections can't be distinguished from those of its services";
         }
 
-        return new(obstacle) { Interfaces = interfaces, UpdateGroup = group?.Path, Restarts = [.. safety.Services, .. safety.Containers] };
+        return new(obstacle)
+        {
+            Interfaces = interfaces,
+            UpdateGroup = group?.Path,
+            Services = safety.Services,
+            Databases = safety.Databases,
+            Containers = safety.Containers,
+        };
     }
 
     private static bool IsInterfaceName(string name) =>

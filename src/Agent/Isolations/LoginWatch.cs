@@ -6,18 +6,24 @@ namespace NannyOrleans.Agent.Isolations;
 /// </summary>
 internal sealed class LoginWatch : IDisposable
 {
+    private const string Entered = "somebody has entered the container from its host";
     private const int Samples = 10;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly ControlGroup group;
     private readonly TimeProvider clock;
+    private readonly Func<string, Task> remember;
     private readonly ITimer timer;
-    private volatile string? finding;
+    private string? finding;
 
-    public LoginWatch(ControlGroup group, TimeProvider clock)
+    /// <param name="group">The control group.</param>
+    /// <param name="clock">Times the samples.</param>
+    /// <param name="remember">Stores the first finding for a later agent.</param>
+    public LoginWatch(ControlGroup group, TimeProvider clock, Func<string, Task> remember)
     {
         this.group = group;
         this.clock = clock;
+        this.remember = remember;
         timer = clock.CreateTimer(_ => Sample(), null, TimeSpan.Zero, Interval);
     }
 
@@ -48,7 +54,11 @@ internal sealed class LoginWatch : IDisposable
         try
         {
             var members = group.ListMembers();
-            finding ??= HasLogin(members) ? "somebody has entered the container from its host" : null;
+            if (HasLogin(members) && Interlocked.CompareExchange(ref finding, Entered, null) is null)
+            {
+                _ = remember(Entered);
+            }
+
             return members;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

@@ -1,7 +1,5 @@
-using System.ComponentModel;
-using System.Diagnostics;
+using System.Globalization;
 using System.Net;
-using System.Text;
 using System.Text.RegularExpressions;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Agent.Linux;
@@ -10,129 +8,83 @@ namespace NannyOrleans.Agent.Isolations;
 
 /// <summary>
 /// An nftables table that belongs to one <c>nft</c> process. Nobody else can change or flush it, and the kernel removes it when that
-/// process exits, which it does at its time limit or when the agent's end of its input closes.
+/// process exits. The process outlives the agent and keeps its own time limit, so a restarted agent finds the filter by its name.
 /// </summary>
-internal sealed partial class NetworkFilter : IAsyncDisposable
+internal sealed partial class NetworkFilter(Host host, TimeProvider clock, string name)
 {
+    // The file gets the process's identity and then nft's errors. The process that feeds nft keeps the time limit, and if that is
+    // killed, nft exits at the end of its input. Without a home it writes no history.
+    private const string OwnerScript = """
+        exec </dev/null >/dev/null 2>"$1"
+        cat "/proc/$$/stat" >&2
+        HOME=/nonexistent exec nsenter "--net=$2" nft -i < <(printf '%s\n' "$4"; sleep "$3"; kill -KILL 0)
+        """;
+
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
 
-    private readonly Process owner;
-    private readonly Task<string> errors;
-    private readonly string table;
-    private readonly Lock gate = new();
-    private bool isLifted;
+    // It is in /run, because a process ID means nothing after a reboot.
+    private readonly string ownerFile = host.At($"/run/nannyagent-isolation/{name}");
+    private readonly string table = $"nannyorleans_{name}";
 
-    private NetworkFilter(Process owner, string table)
-    {
-        this.owner = owner;
-        this.table = table;
-        errors = owner.StandardError.ReadToEndAsync();
-    }
+    /// <summary>Creates a name for which no guest can have prepared a table.</summary>
+    public static string CreateName() => $"{Guid.NewGuid():N}"[..12];
 
     /// <summary>Installs the table, and returns once the kernel has it.</summary>
-    /// <param name="host">Finds the programs.</param>
     /// <param name="rules">The table's sets and chains, on one line.</param>
     /// <param name="network">The namespace that gets the table.</param>
     /// <param name="limit">When the table is removed at the latest.</param>
     /// <exception cref="StepException">The table was not installed.</exception>
-    public static async Task<NetworkFilter> Install(Host host, string rules, ContainerNetwork network, TimeSpan limit)
+    public async Task Install(string rules, ContainerNetwork network, TimeSpan limit)
     {
-        // A guest can't prepare a table of this name.
-        var name = $"nannyorleans_{Guid.NewGuid():N}"[..24];
-        var filter = new NetworkFilter(StartOwner(host, name, network, limit), $"inet {name}");
-        if (await filter.Run($"add table {filter.table} {{ flags owner; {rules} }}\n") is not null)
+        Directory.CreateDirectory(Path.GetDirectoryName(ownerFile)!);
+        var seconds = ((int)limit.TotalSeconds).ToString(CultureInfo.InvariantCulture);
+        var command = $"add table inet {table} {{ flags owner; {rules} }}";
+        var unit = new TransientUnit($"nannyagent-isolation-{name}", "Isolation of a guest by nannyagent");
+        var problem = await new Programs(host).StartDetached(
+            unit, ["bash", "-c", OwnerScript, "nannyagent-isolation", ownerFile, network.Path, seconds, command]);
+        var began = clock.GetTimestamp();
+        while (problem is null && !await IsIntact())
         {
-            return filter;
+            await Task.Delay(Interval, clock);
+            problem = ReadOwnerFile().ElementAtOrDefault(1) ?? (clock.GetElapsedTime(began) > AnswerLimit ? "nft does not answer" : null);
         }
 
-        await filter.DisposeAsync();
-        var firstError = (await filter.errors).Split('\n')[0];
-        throw new StepException(PlainText.Of(firstError is "" ? "nft does not answer" : firstError, 200));
+        if (problem is not null)
+        {
+            await Remove();
+            throw new StepException(PlainText.Of(problem, 200));
+        }
     }
 
     /// <summary>True while the table is in place. It has then been in place all the time, because nothing installs it again.</summary>
-    public async Task<bool> IsIntact() => await Run(string.Empty) is not null;
+    public async Task<bool> IsIntact() => await ListTable() is not null;
 
-    /// <summary>Lists the new connections that it has refused, as <c>ADDRESS:PORT</c>; null once the table is gone.</summary>
-    public async Task<string[]?> ListBlocked()
+    /// <summary>Lists the new connections that it has refused, as <c>ADDRESS:PORT</c>; empty once the table is gone.</summary>
+    public async Task<string[]> ListBlocked()
     {
-        if (await Run(string.Empty) is not { } listing)
-        {
-            return null;
-        }
-
-        var sets = string.Concat(BlockedSet().Matches(listing).Select(set => set.Value));
+        var sets = string.Concat(BlockedSet().Matches(await ListTable() ?? string.Empty).Select(set => set.Value));
         var elements = Element().Matches(sets).Select(element => $"[{element.Groups[1].Value}]:{element.Groups[2].Value}");
         return [.. elements.Select(ParseConnection).OfType<string>()];
     }
 
-    /// <summary>Removes the table without waiting for that. Idempotent.</summary>
-    public void Lift()
+    /// <summary>Lists the interfaces of its namespace, which outlasts the container; null once the table is gone.</summary>
+    public async Task<string[]?> ListInterfaces() =>
+        (await RunInNamespace("cat", "/proc/net/dev"))?.Split('\n').Select(line => line.Split(':')[0].Trim()).ToArray();
+
+    /// <summary>Removes the table. Idempotent.</summary>
+    public async Task Remove()
     {
-        lock (gate)
+        var began = clock.GetTimestamp();
+        while (FindOwner() is { } owner && clock.GetElapsedTime(began) < AnswerLimit)
         {
-            isLifted = true;
-            try
-            {
-                owner.StandardInput.Close();
-            }
-            catch (IOException)
-            {
-                // It has exited already.
-            }
-        }
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        Lift();
-        using var limit = new CancellationTokenSource(AnswerLimit);
-        try
-        {
-            await owner.WaitForExitAsync(limit.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            owner.Kill(entireProcessTree: true);
+            DetachedRun.End(owner, force: clock.GetElapsedTime(began) > AnswerLimit / 10);
+            await Task.Delay(Interval, clock);
         }
 
-        await errors;
-        owner.Dispose();
-    }
-
-    // The agent's own unit may not change a network, so where systemd runs, nft gets a unit of its own. Without a home it writes no
-    // history.
-    private static Process StartOwner(Host host, string name, ContainerNetwork network, TimeSpan limit)
-    {
-        string[] enter = ["nsenter", $"--net={network.Path}"];
-        IReadOnlyList<string> command =
-            ["env", "HOME=/nonexistent", "timeout", "-s", "KILL", $"{(int)limit.TotalSeconds}", .. enter, "nft", "-i"];
-        if (TransientUnit.Possible(host))
+        if (File.Exists(ownerFile))
         {
-            var unit = new TransientUnit($"nannyagent-{name}", "Isolation of a guest by nannyagent");
-            command = ["systemd-run", .. unit.Awaited(host, limit + AnswerLimit, command)];
-        }
-
-        var start = new ProcessStartInfo(new Programs(host).Find(command[0]) ?? command[0], command.Skip(1))
-        {
-            WorkingDirectory = "/",
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        start.Environment.Clear();
-        foreach (var (variable, value) in host.Environment)
-        {
-            start.Environment[variable] = value;
-        }
-
-        try
-        {
-            return Process.Start(start)!;
-        }
-        catch (Win32Exception failure)
-        {
-            throw new StepException($"{command[0]}: {failure.Message}");
+            File.Delete(ownerFile);
         }
     }
 
@@ -148,40 +100,23 @@ internal sealed partial class NetworkFilter : IAsyncDisposable
     [GeneratedRegex(@"([0-9a-f.:]+) \. ([0-9]+)")]
     private static partial Regex Element();
 
-    // Runs commands and returns the table's listing; null when there is no table. nft goes on after an error, so a last command marks the
-    // end.
-    private async Task<string?> Run(string commands)
+    private Task<string?> ListTable() => RunInNamespace("nft", "list", "table", "inet", table);
+
+    // The second look at the owner shows that its process ID had not been reused.
+    private async Task<string?> RunInNamespace(params string[] command)
     {
-        using var limit = new CancellationTokenSource(AnswerLimit);
-        try
+        if (FindOwner() is not { } owner)
         {
-            lock (gate)
-            {
-                if (isLifted)
-                {
-                    return null;
-                }
-
-                owner.StandardInput.Write($"{commands}list table {table}\ndescribe tcp dport\n");
-            }
-
-            var listing = new StringBuilder();
-            while (await owner.StandardOutput.ReadLineAsync(limit.Token) is { } line)
-            {
-                if (line.StartsWith("payload expression", StringComparison.Ordinal))
-                {
-                    var text = listing.ToString();
-                    return text.Contains("\n}\n", StringComparison.Ordinal) ? text : null;
-                }
-
-                listing.Append(line).Append('\n');
-            }
-        }
-        catch (Exception failure) when (failure is IOException or OperationCanceledException)
-        {
-            Lift();
+            return null;
         }
 
-        return null;
+        string[] arguments = [$"--net=/proc/{owner.Pid}/ns/net", .. command];
+        var end = await new Programs(host).RunApart("nsenter", arguments, AnswerLimit, 1 << 20, CancellationToken.None);
+        return end.Problem is null && owner.IsAlive() ? end.Output : null;
     }
+
+    private ProcessStat? FindOwner() =>
+        ProcessStat.TryParse(ReadOwnerFile().FirstOrDefault(string.Empty), out var owner) && owner.IsAlive() ? owner : null;
+
+    private string[] ReadOwnerFile() => File.Exists(ownerFile) ? File.ReadAllLines(ownerFile) : [];
 }

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 
@@ -34,49 +32,15 @@ internal sealed partial class DetachedRun(string directory)
     /// <param name="program">The program and its arguments.</param>
     /// <param name="sha256">What the input must be, by its SHA-256 in hex; null: whatever it is.</param>
     /// <returns>Null when started, else why it was not and never will be, in a person's words.</returns>
-    public Task<string?> Start(Host host, string input, IReadOnlyList<string> program, string? sha256 = null)
+    public async Task<string?> Start(Host host, string input, IReadOnlyList<string> program, string? sha256 = null)
     {
         // Everything that varies is a positional parameter: nothing is ever spliced into the text the shell parses.
         string[] runner = ["sh", "-c", RunnerScript, "nannyagent-job", directory, input, sha256 ?? string.Empty, .. program];
-        return TransientUnit.Possible(host) ? StartUnit(host, runner) : Task.FromResult(StartSession(host, runner));
-    }
-
-    // Where systemd runs there is no other way: as a child of the agent a job would have all that the agent's unit is kept from, apt could
-    // not write /usr, and it would end with the agent.
-    private async Task<string?> StartUnit(Host host, string[] runner)
-    {
         var job = Path.GetFileName(directory);
-        var unit = new TransientUnit($"nannyagent-job-{job}", $"Job {job} of nannyagent");
-        var end = await new Programs(host).Run(
-            "systemd-run", unit.Detached(host, runner), StartLimit, OutputLimit, CancellationToken.None, shown: $"systemd-run --unit={unit.Name}");
+        var problem = await new Programs(host).StartDetached(new($"nannyagent-job-{job}", $"Job {job} of nannyagent"), runner);
 
         // A lost answer is no answer: systemd may have started it, or be about to. Only who makes the run's claim knows that it never will be.
-        return end.Problem is { } problem && TryPrevent() ? problem : null;
-    }
-
-    private static string? StartSession(Host host, string[] runner)
-    {
-        if (new Programs(host).Find("setsid") is not { } setsid)
-        {
-            return $"there is no setsid in {host.SearchPath}";
-        }
-
-        var start = new ProcessStartInfo(setsid, runner) { WorkingDirectory = "/" };
-        start.Environment.Clear();
-        foreach (var (name, value) in host.Environment)
-        {
-            start.Environment[name] = value;
-        }
-
-        try
-        {
-            using var process = Process.Start(start);
-            return null;
-        }
-        catch (Win32Exception e)
-        {
-            return $"setsid: {e.Message}";
-        }
+        return problem is not null && TryPrevent() ? problem : null;
     }
 
     /// <summary>Whether there is an exit code: the cheapest look there is.</summary>
@@ -152,9 +116,6 @@ internal sealed partial class DetachedRun(string directory)
 
     /// <summary>All that is on standard error when the input was not the one it must be.</summary>
     public const string Changed = "the script has changed since it was checked; nothing was run";
-
-    private const int OutputLimit = 4096;
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     private static partial int Signal(int pid, int signal);

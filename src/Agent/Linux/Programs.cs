@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using CliWrap;
@@ -79,6 +80,41 @@ internal sealed class Programs(Host host)
         return Run("systemd-run", unit.Awaited(host, limit, [name, .. arguments]), limit + UnitLimit, outputLimit, cancellationToken, shown);
     }
 
+    /// <summary>
+    /// Starts a program that outlives the agent, and returns why it may not have started. Where systemd runs, it needs a unit of its own:
+    /// as a child of the agent, it would have the restrictions of the agent's unit, and end with it.
+    /// </summary>
+    public async Task<string?> StartDetached(TransientUnit unit, IReadOnlyList<string> program)
+    {
+        if (TransientUnit.Possible(host))
+        {
+            var shown = $"systemd-run --unit={unit.Name}";
+            return (await Run("systemd-run", unit.Detached(host, program), StartLimit, 4096, CancellationToken.None, shown)).Problem;
+        }
+
+        if (Find("setsid") is not { } setsid)
+        {
+            return $"there is no setsid in {host.SearchPath}";
+        }
+
+        var start = new ProcessStartInfo(setsid, program) { WorkingDirectory = "/" };
+        start.Environment.Clear();
+        foreach (var (name, value) in host.Environment)
+        {
+            start.Environment[name] = value;
+        }
+
+        try
+        {
+            using var process = Process.Start(start);
+            return null;
+        }
+        catch (Win32Exception e)
+        {
+            return $"setsid: {e.Message}";
+        }
+    }
+
     // Null takes away: what is not named would be inherited.
     private Dictionary<string, string?> OnlyTheHosts()
     {
@@ -103,6 +139,7 @@ internal sealed class Programs(Host host)
     }
 
     private static readonly TimeSpan UnitLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(60);
 
     private static async Task<string> ReadBeginning(Stream stream, int limit, CancellationToken cancellationToken)
     {

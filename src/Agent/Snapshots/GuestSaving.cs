@@ -28,6 +28,12 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
     /// </summary>
     public bool KeepsForWeek { get; set; }
 
+    /// <summary>Runs right before the snapshot command, when the guest has its turn and nothing else is in the way.</summary>
+    public Func<Task> BeforeSnapshot { get; set; } = () => Task.CompletedTask;
+
+    /// <summary>Runs if there is no snapshot, before a backup is tried.</summary>
+    public Func<Task> AfterFailedSnapshot { get; set; } = () => Task.CompletedTask;
+
     /// <summary>The saving before one project of this update.</summary>
     /// <param name="ofProject">Its protection.</param>
     /// <param name="journal">The journal of its turn.</param>
@@ -58,6 +64,11 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         if (policy.Method is ProtectionMethod.Snapshot or ProtectionMethod.SnapshotOrBackup)
         {
             made = await steps.Once("snapshot", () => InTurn("snapshot", room.Snapshots, Snapshot, progress));
+        }
+
+        if (made.Snapshot is null)
+        {
+            await AfterFailedSnapshot();
         }
 
         // What has made the snapshot hang would do that to a backup too.
@@ -229,6 +240,7 @@ internal sealed class GuestSaving(PveGuest guest, JobId update, ProtectionOrder 
         await new GuestThaw(guest).UntilOthersHaveThawed(progress.WaitsFor, wanted.Token);
         await owners.LetJobBegin(progress.WaitsFor, wanted.Token);
         ThrowIfNotWanted(progress);
+        await BeforeSnapshot();
 
         // Also with keep_days 0 a person has a day to roll a failed update back.
         var keepDays = Math.Max(1, policy.KeepDays ?? (KeepsForWeek ? ApplicationKeeping.Days : 3));

@@ -13,15 +13,13 @@ namespace NannyOrleans.Agent.Updates;
 /// </summary>
 internal sealed class IsolatedRollback(ProtectedUpdate update, GuestIsolation isolation, GuestRollback rollback)
 {
+    private const string Stopping = "isolation-shutdown";
     private const string Held = "isolation-held";
     private const string Breached = "isolation-breach";
     private const string Started = "the guest was started before its rollback";
 
     private readonly PveGuest guest = update.Guest!;
     private readonly JobSteps journal = update.Journal;
-
-    // This is not in the journal, because a later agent can't know whether the guest has run since.
-    private DateTimeOffset? stoppedSince;
 
     /// <summary>Shuts the guest down behind its filter. Returns false if a client may have reached it since its snapshot.</summary>
     /// <param name="by">How long to wait for a lock that keeps the guest from being shut down.</param>
@@ -33,7 +31,7 @@ internal sealed class IsolatedRollback(ProtectedUpdate update, GuestIsolation is
             return false;
         }
 
-        var breach = stoppedSince is null ? await StopBehindFilter(by) : null;
+        var breach = await StopBehindFilter(by);
         breach ??= await guest.IsStopped() && !WasStarted() ? null : Started;
         await journal.Once(breach is null ? Held : Breached, breach ?? string.Empty);
         return breach is null;
@@ -42,7 +40,8 @@ internal sealed class IsolatedRollback(ProtectedUpdate update, GuestIsolation is
     /// <summary>Ends the isolation after the rollback command. Somebody may have started the guest while that was launched.</summary>
     public async Task EndIsolation()
     {
-        if (journal.Has(Held) && WasStarted())
+        // A later agent would also see the start that follows the rollback.
+        if (await journal.Once("isolation-started", journal.Has(Held) && WasStarted() ? Started : string.Empty) is Started)
         {
             await journal.Once(Breached, Started);
         }
@@ -83,15 +82,20 @@ internal sealed class IsolatedRollback(ProtectedUpdate update, GuestIsolation is
         string? breach = null;
         await new GuestLock(guest).WhenFree(by - guest.Node.Clock.GetUtcNow(), async () =>
         {
-            stoppedSince = guest.Node.Clock.GetUtcNow();
+            if (journal.Has(Stopping) && await guest.IsStoppedSoon())
+            {
+                return;
+            }
+
             breach = await isolation.FindBreach();
             if (breach is null)
             {
+                await journal.Once(Stopping, string.Empty);
                 await rollback.ShutDown();
             }
         });
         return breach ?? await isolation.FindBreachAfterStop();
     }
 
-    private bool WasStarted() => guest.FindLastStart()?.AddSeconds(1) >= stoppedSince;
+    private bool WasStarted() => guest.FindLastStart()?.AddSeconds(1) >= journal.EndedAt(Stopping);
 }

@@ -1,3 +1,4 @@
+using NannyOrleans.Agent.Isolations;
 using NannyOrleans.Agent.Jobs;
 using NannyOrleans.Health.Checks;
 using NannyOrleans.Health.Isolations;
@@ -45,12 +46,11 @@ internal sealed class DivideIntoSteps : IUpdateStep
     }
 }
 
-/// <summary>Cuts the guest off from its clients before an application's snapshot, or finds out why it has to stay online.</summary>
+/// <summary>Arranges the guest's isolation for an application's snapshot, or reports why it stays online.</summary>
 internal sealed class Isolate : IUpdateStep
 {
-    private const string FailedStart = "isolation-failed";
-
-    private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(15);
+    /// <summary>The step of the task's journal that says why an isolation has failed after it had restarted the applications.</summary>
+    public const string FailedStart = "isolation-failed";
 
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
@@ -72,32 +72,71 @@ internal sealed class Isolate : IUpdateStep
             }
             else if (await isolation.FindObstacle(before) is null)
             {
-                update.Runs.Log.Heading("Isolating the guest, and restarting its applications so that they save their data");
-                await isolation.Begin(before);
+                await isolation.Prepare();
+                update.Saving.BeforeSnapshot = () => isolation.Begin(before);
+                update.Saving.AfterFailedSnapshot = () => isolation.End();
+                update.Runs.Log.Heading("The guest is isolated for this step, and its applications are stopped for the snapshot");
             }
         }
 
+        ReportObstacle(update, isolation);
+    }
+
+    public static void ReportObstacle(ProtectedUpdate update, GuestIsolation isolation)
+    {
         if (isolation.Report?.Obstacle is { } obstacle)
         {
             update.Runs.Log.Heading($"The guest is updated live, because {obstacle}");
         }
+    }
+}
 
-        if (!isolation.HasBegun && isolation.MayHaveRestarted)
+/// <summary>Starts the applications after the snapshot, and ends an isolation that has become pointless.</summary>
+internal sealed class ReviewIsolation : IUpdateStep
+{
+    private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(15);
+
+    public async Task Run(ProtectedUpdate update, CancellationToken stopping)
+    {
+        if (update.Isolation is not { IsWanted: true } isolation)
+        {
+            return;
+        }
+
+        var before = update.Evidence.Before!;
+        if (update is { GoesOn: true, Evidence: { Snapshot: not null, NoRollback: null } })
+        {
+            await isolation.BeginInstallation(before);
+        }
+        else
+        {
+            await isolation.End();
+            isolation.Forgo(update.GoesOn ? update.Evidence.NoRollback ?? IsolationObstacles.NoSnapshot : null);
+        }
+
+        Isolate.ReportObstacle(update, isolation);
+        if (isolation.HasBegun || !isolation.MayHaveRestarted)
+        {
+            return;
+        }
+
+        if (isolation.Report?.Obstacle is { } obstacle)
         {
             // Later steps would only repeat the outage.
-            await (update.Whole ?? update).Journal.Once(FailedStart, isolation.Report!.Obstacle!);
-            await Recover(update, before);
+            await (update.Whole ?? update).Journal.Once(Isolate.FailedStart, obstacle);
         }
+
+        await Recover(update, isolation, await isolation.ListExpectedChecks(before));
     }
 
     // The live update must not be blamed for what the restart has left down, and a guest that stays down gets no update on top.
-    private static async Task Recover(ProtectedUpdate update, IReadOnlyList<ProbeResult> before)
+    private static async Task Recover(ProtectedUpdate update, GuestIsolation isolation, IReadOnlyList<ProbeResult> before)
     {
         var checks = await update.Journal.Once("isolation-recovery", async () =>
         {
             if (await update.Checker.WaitForRestart(before, RecoveryTime) is not null)
             {
-                await update.Isolation!.RestartAgain(before);
+                await isolation.RestartAgain(before);
             }
 
             return new Evidence { Failed = (await update.Checker.CheckAfter(before)).Failed.ToProbes() };
@@ -107,28 +146,5 @@ internal sealed class Isolate : IUpdateStep
             update.Evidence = update.Evidence with { Failed = checks.Failed, NoRollback = Evidence.NothingInstalled };
             update.Refuse(new(JobCode.UnhealthyAfterReboot, "its services did not come back from their restart, so nothing was installed"));
         }
-    }
-}
-
-/// <summary>
-/// Lets the clients back in at once if the isolation has become pointless, and otherwise marks the start of the installation.
-/// </summary>
-internal sealed class ReviewIsolation : IUpdateStep
-{
-    public async Task Run(ProtectedUpdate update, CancellationToken stopping)
-    {
-        if (update.Isolation is not { HasBegun: true } isolation)
-        {
-            return;
-        }
-
-        if (update is { GoesOn: true, Evidence: { Snapshot: not null, NoRollback: null } })
-        {
-            await isolation.BeginInstallation();
-            return;
-        }
-
-        await isolation.End();
-        isolation.Forgo(update.GoesOn ? update.Evidence.NoRollback ?? IsolationObstacles.NoSnapshot : null);
     }
 }

@@ -310,6 +310,7 @@ internal sealed class ProtectedUpdate(
     private async Task Conclude(JobEnd end, PatchHandler patches, CancellationToken stopping)
     {
         Evidence = Evidence with { Isolation = Isolation?.Report ?? Evidence.Isolation };
+        warnings.Add(Isolation?.Warning);
 
         // An installation that has failed on a node keeps its own code and message, unless it was undone.
         var keepsFailure = IsOfHost && end.Outcome is not JobOutcome.Succeeded && !Evidence.IsReverted();

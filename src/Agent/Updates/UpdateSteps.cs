@@ -309,6 +309,7 @@ internal sealed class Judge : IUpdateStep
         var snapshot = update.Evidence.Snapshot!;
         var by = update.Policy.RollbackBy(snapshot, took) + update.TimeOfCommandAfter;
         by += (update.Journal.EndedAt(RepairStep.Ended) - update.Journal.EndedAt("after")).GetValueOrDefault();
+        by += isolation?.TimeOfStart ?? TimeSpan.Zero;
         if (update.Restart is { } restart)
         {
             by += restart.Took + HealthWatch.BootTime;

@@ -22,24 +22,27 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
     // These only use raw sockets to get an address or to announce the link.
     private static readonly string[] NetworkManagers = ["dhclient", "dhcpcd", "udhcpc", "systemd-network*", "NetworkManager", "lldpd"];
 
-    // A database server has its acknowledged writes on disk, and the others have no clients' data.
-    private static readonly string[] NeedNoRestart =
-        ["postgres*", "mysql*", "mariadb*", "mongod*", "ssh", "sshd", "dropbear", "cron", "crond", "atd", "anacron", "polkit", "rsyslog"];
+    // Syslog, SNMP traps, flow exports and metrics. Their senders never learn that a message was dropped.
+    private static readonly int[] OneWayUdpPorts =
+        [162, 514, 1514, 2003, 2055, 4739, 5140, 5514, 6343, 8089, 8094, 8125, 9995, 12201, 25826];
 
-    /// <summary>The services that must be restarted, so that what they only have in memory gets onto the disk.</summary>
-    public string[] Services =>
-    [
-        .. checks.Where(check => check is { Passed: true, Kind: not ProbeKind.OneShot })
-            .Select(check => check.Id.Service).OfType<string>()
-            .Where(name => !FixedServices.Has(name) && !ServiceNames.IsStartedBySystem(name) && !ServiceNames.Match(name, NeedNoRestart)),
-    ];
+    private static readonly string[] SyslogServers = ["rsyslog*", "syslog*"];
 
-    /// <summary>The same for containers, as <c>ENGINE:ID</c>. One that a unit runs is restarted with that unit.</summary>
+    private static readonly string[] DatabaseServers = ["postgres*", "mysql*", "mariadb*", "mongod*", "redis*", "valkey*", "keydb*"];
+
+    // These have no clients' data.
+    private static readonly string[] NeedNoStop =
+        ["ssh", "sshd", "dropbear", "cron", "crond", "cronie", "atd", "anacron", "polkit", "rsyslog"];
+
+    /// <summary>The services that are stopped for the snapshot, so that it has what they only had in memory.</summary>
+    public string[] Services => [.. ListServices().Except(Databases)];
+
+    /// <summary>The database servers, which are stopped after those. A snapshot of a running one would be the image of a crash.</summary>
+    public string[] Databases => [.. ListServices().Where(name => ServiceNames.Match(name, DatabaseServers))];
+
+    /// <summary>The containers that are stopped, as <c>ENGINE:ID</c>. One that a unit runs is stopped with that unit.</summary>
     public string[] Containers =>
-    [
-        .. ListContainers().Where(container => !ServiceNames.Match(container.Program, NeedNoRestart) && !IsRunByService(container))
-            .Select(container => $"{container.Engine}:{container.Id}"),
-    ];
+        [.. ListContainers().Where(container => !IsRunByService(container)).Select(container => $"{container.Engine}:{container.Id}")];
 
     /// <summary>The control group of commands from the host, as seen inside a container; null when it has no group of its own.</summary>
     public string? UpdateGroup => facts.FindNames("@own-group").FirstOrDefault(group => group is not "/" && group != InitGroup);
@@ -72,6 +75,22 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
         return isOfContainer && !IPAddress.TryParse(host, out _) && (!host.Contains('.') || host is "host.docker.internal");
     }
 
+    // A syslog server also has a port that the kernel has picked, if it forwards its own messages.
+    private static bool IsOneWayReceiver(HealthResult check)
+    {
+        if (check.Id.Type is not CheckType.UdpPort || !check.IsPublic)
+        {
+            return false;
+        }
+
+        var isSyslog = check.Kind is not ProbeKind.Picked && ServiceNames.Match(check.Owner?.Name ?? string.Empty, SyslogServers);
+        return isSyslog || OneWayUdpPorts.Any(port => check.Id == CheckId.UdpPort(port));
+    }
+
+    private IEnumerable<string> ListServices() => checks.Where(check => check is { Passed: true, Kind: not ProbeKind.OneShot })
+        .Select(check => check.Id.Service).OfType<string>()
+        .Where(name => !FixedServices.Has(name) && !ServiceNames.IsStartedBySystem(name) && !ServiceNames.Match(name, NeedNoStop));
+
     private string? FindOtherUsers(IReadOnlyList<string> uplinks)
     {
         foreach (var (port, role) in SharedServices)
@@ -80,6 +99,11 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
             {
                 return $"it is {role}";
             }
+        }
+
+        if (checks.FirstOrDefault(IsOneWayReceiver) is { } receiver)
+        {
+            return $"it receives messages on UDP port {receiver.Id.Port}, which are never sent again";
         }
 
         // A container engine turns forwarding on for its own networks, so with one, only a second interface shows a router.
@@ -121,6 +145,11 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
             return $"the user service {unit.Id.Name} can't be restarted to save its data";
         }
 
+        if (ListContainers().Any(container => container.IsRemovedOnStop && !IsRunByService(container)))
+        {
+            return "one of its containers was started with --rm, so stopping it would remove it";
+        }
+
         var hasSharedNetwork = ListContainers().Any(container => container.Network.StartsWith("container:", StringComparison.Ordinal));
         return hasSharedNetwork ? "some of its containers use the network of another, so they can't be restarted together" : null;
     }
@@ -150,7 +179,8 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
         checks.Any(check => check.Passed && check.Id == CheckId.Unit(container.Unit));
 
     private IEnumerable<RunningContainer> ListContainers() =>
-        facts.Find("@running").Where(row => row.Length is 5).Select(row => new RunningContainer(row[0], row[1], row[2], row[3], row[4]));
+        facts.Find("@running").Where(row => row.Length is 5)
+            .Select(row => new RunningContainer(row[0], row[1], row[2] is not "false", row[3], row[4]));
 
-    private sealed record RunningContainer(string Engine, string Id, string Program, string Network, string Unit);
+    private sealed record RunningContainer(string Engine, string Id, bool IsRemovedOnStop, string Network, string Unit);
 }

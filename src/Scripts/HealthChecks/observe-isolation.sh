@@ -1,14 +1,7 @@
 # shellcheck shell=sh disable=SC2016,SC2154 # awk's own text; observe.sh and external-data.sh stand before this
-# Lists the facts that decide whether a guest can be isolated during an update, which IsolationSafety in src/Health judges, and prepares an
-# isolated guest for its snapshot.
-#
-#   observe_isolation
-#   restart_applications NAME...    each is a service, or ENGINE:ID of a container
-#   observe_terminals               names the terminals that somebody has typed in since restart_applications
-#
-# The output has the format of observe.sh.
+# Lists the facts that decide whether a guest can be isolated during an update, which IsolationSafety in src/Health judges. The output has
+# the format of observe.sh.
 
-isolation_mark=/run/nanny-isolated
 memory_stores='(redis|valkey|keydb)-server|mosquitto'
 
 observe_isolation() {
@@ -99,54 +92,10 @@ observe_running_containers() {
     networks=$(timeout 15 "$1" network ls --format '{{.Driver}} {{.Name}}') && ids=$(timeout 15 "$1" ps -q) || return 1
     printf '%s\n' "$networks" | sed -nE 's/^(macvlan|ipvlan) /@direct-network\t/p; s/^overlay .*/@swarm/p'
     [ -n "$ids" ] || return 0
-    format='{{.Id}}|{{.State.Pid}}|{{.HostConfig.NetworkMode}}|{{printf "%q" (index .Config.Labels "PODMAN_SYSTEMD_UNIT")}}'
+    format='{{.Id}}|{{.HostConfig.AutoRemove}}|{{.HostConfig.NetworkMode}}|{{printf "%q" (index .Config.Labels "PODMAN_SYSTEMD_UNIT")}}'
     # shellcheck disable=SC2086 # a list of IDs
     found=$(timeout 15 "$1" container inspect -f "$format" $ids) || return 1
-    printf '%s\n' "$found" | tr -d '"' | while IFS='|' read -r id pid network unit; do
-        printf '@running\t%s\t%s\t%s\t%s\t%s\n' "$1" "$id" "$(cat "/proc/$pid/comm")" "$network" "$unit"
+    printf '%s\n' "$found" | tr -d '"' | while IFS='|' read -r id is_removed network unit; do
+        printf '@running\t%s\t%s\t%s\t%s\t%s\n' "$1" "$id" "$is_removed" "$network" "$unit"
     done
-}
-
-# A clean stop makes a program save what it only has in memory. systemd orders the services of one request by their dependencies, and
-# finishes it even if this script is killed. The health checks judge the result.
-restart_applications() {
-    begin_observation
-    touch "$isolation_mark" || exit 1
-    units='' stores=''
-    for name; do
-        case $name in
-            docker:* | podman:*) if [ -z "$(list_stores_of "$name")" ]; then restart_container "$name" & else stores="$stores $name"; fi ;;
-            *) units="$units $name.service" ;;
-        esac
-    done
-    # shellcheck disable=SC2086 # names without blanks
-    [ -z "$units" ] || (set -f && systemctl reset-failed -- $units; systemctl restart -- $units) || echo @failed
-    wait
-
-    # The others may write to a store when they stop. It gets its own signal, which an entrypoint script might not pass on.
-    for name in $stores; do
-        for pid in $(list_stores_of "$name"); do
-            kill "$pid"
-            timeout 120 sh -c 'while [ -e "/proc/$0/exe" ]; do sleep 0.2; done' "$pid" || { echo @failed; continue 2; }
-        done
-        restart_container "$name"
-    done
-    echo end
-}
-
-restart_container() { "${1%%:*}" restart "${1#*:}" >/dev/null || echo @failed; }
-
-# Prints the processes of a container that keep their data in memory.
-list_stores_of() {
-    grep -lxE "$memory_stores" /proc/[0-9]*/comm | while IFS=/ read -r _ _ pid _; do
-        if grep -qF "${1#*:}" "/proc/$pid/cgroup"; then echo "$pid"; fi
-    done
-}
-
-# The kernel sets a terminal's access time when a program reads input from it.
-observe_terminals() {
-    begin_observation
-    [ -f "$isolation_mark" ] || exit 1
-    find -L /dev/console /dev/tty[0-9]* /dev/ttyS[0-9]* /dev/pts/[0-9]* -maxdepth 0 -anewer "$isolation_mark" | sed 's/^/@terminal\t/'
-    echo end
 }

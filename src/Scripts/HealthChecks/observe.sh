@@ -256,6 +256,7 @@ print_units() {
             for (i = split(request_ages, ages, " "); i > 0; i--) if (ages[i] < start_age + 2 && ages[i] > end_age) return 1
             return removal_age != "" && removal_age < end_age + 2 && removal_age > end_age - 2
         }
+        function is_paused_by_us(pid,  file, line) { file = "/run/nanny-isolation/suspended-" pid; return (getline line <file) >= 0 }
         function list_flags(  flags, started, ended, left) {
             started = is["InactiveExitTimestampMonotonic"] + 0; ended = is["InactiveEnterTimestampMonotonic"] + 0
             if (is["Job"] + 0) flags = flags " queued"
@@ -265,7 +266,7 @@ print_units() {
             if (ended && ended == left) flags = flags " exited"
             if (started < left && left < is["ExecMainExitTimestampMonotonic"] + 0) flags = flags " exited-after-stop"
             if (is["WantedBy"] is["RequiredBy"] is["BoundBy"] is["UpheldBy"] != "") flags = flags " wanted"
-            if (process_state == "T") flags = flags " suspended"
+            if (process_state == "T" && !is_paused_by_us(is["MainPID"] + 0)) flags = flags " suspended"
             if (is["ReloadResult"] != "" && is["ReloadResult"] != "success") flags = flags " reload-failed"
             return substr(flags, 2)
         }

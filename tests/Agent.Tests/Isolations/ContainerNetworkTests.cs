@@ -88,7 +88,8 @@ public sealed class ContainerNetworkTests : IDisposable
         container.StandardInput.Close();
         await container.WaitForExitAsync(TestContext.Current.CancellationToken);
 
-        var failure = await Assert.ThrowsAsync<StepException>(() => NetworkFilter.Install(host.Host, "", network, GuestIsolation.Limit));
+        var filter = new NetworkFilter(host.Host, TimeProvider.System, NetworkFilter.CreateName());
+        var failure = await Assert.ThrowsAsync<StepException>(() => filter.Install("", network, GuestIsolation.Limit));
 
         Assert.Equal($"stub of nft in {name}", failure.Message);
     }

@@ -6,16 +6,20 @@ namespace NannyOrleans.EndToEnd.Tests.Isolations;
 public sealed class IsolationLab : IAsyncLifetime
 {
     private const int First = 101;
+    private const int FirstWithJobs = 131;
     private const string Packages = "packages=iproute2,nftables";
 
     private int taken;
+    private int takenWithJobs;
 
     internal ProtectionLab Node { get; } = new()
     {
         Plan =
         [
             "host 1 pve1 10.97.0.11",
-            .. Enumerable.Range(First, TestSize.Of(usual: 1, whenLong: 19)).Select(id => $"guest {id} lxc pve1 off notes-{id} {Packages}"),
+            .. Enumerable.Range(First, TestSize.Of(usual: 1, whenLong: 22)).Select(id => $"guest {id} lxc pve1 off notes-{id} {Packages}"),
+            .. Enumerable.Range(FirstWithJobs, TestSize.Of(usual: 0, whenLong: 3))
+                .Select(id => $"guest {id} lxc pve1 off notes-{id} {Packages},cron,postgresql"),
         ],
     };
 
@@ -23,10 +27,14 @@ public sealed class IsolationLab : IAsyncLifetime
 
     public ValueTask DisposeAsync() => Node.DisposeAsync();
 
-    internal async Task<NotesGuest> StartContainer()
+    internal Task<NotesGuest> StartContainer() => Start(First + Interlocked.Increment(ref taken) - 1);
+
+    /// <summary>Starts one that also runs cron and PostgreSQL.</summary>
+    internal Task<NotesGuest> StartContainerWithJobs() => Start(FirstWithJobs + Interlocked.Increment(ref takenWithJobs) - 1);
+
+    private async Task<NotesGuest> Start(int vmid)
     {
         Cluster.NeedContainers();
-        var vmid = First + Interlocked.Increment(ref taken) - 1;
         await Node.Lab.Verb("conf", $"{vmid}", "rootfs", $"thin:vm-{vmid}-disk-0,size=4G");
         await Node.Pct("start", $"{vmid}");
 

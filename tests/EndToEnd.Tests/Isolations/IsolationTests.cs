@@ -7,7 +7,7 @@ namespace NannyOrleans.EndToEnd.Tests.Isolations;
 /// <summary>Updates of an application in a real guest with a real filter, while clients keep writing.</summary>
 public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLab>
 {
-    // Like a database server, it isn't restarted before the snapshot. It answers a request once /commit exists.
+    // Its unit has the name of a system service, so it isn't stopped for the snapshot. It answers a request once /commit exists.
     private const string Ledger = """
         $server = IO::Socket::INET->new(LocalPort => 9000, Listen => 5, ReuseAddr => 1) or die; $SIG{CHLD} = 'IGNORE';
         while (1) {
@@ -23,8 +23,8 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
     private const string StartLedger = """
         printf 'use IO::Socket::INET;\n%s\n' "$1" >/usr/local/bin/ledger; : >/var/lib/ledger
         printf '%s\n' '[Service]' 'ExecStart=/usr/bin/perl /usr/local/bin/ledger' '[Install]' WantedBy=multi-user.target \
-            >/etc/systemd/system/postgres-ledger.service
-        systemctl --quiet enable --now postgres-ledger
+            >/etc/systemd/system/polkit.service
+        systemctl --quiet enable --now polkit
         """;
 
     private const string Pay = """
@@ -45,6 +45,17 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
             >/etc/systemd/system/reader.service
         systemctl --quiet enable --now reader
         """;
+
+    // Cron and a timer both take a reading at each full minute.
+    private const string StartJobs = """
+        runuser -u postgres -- psql -qc 'CREATE UNLOGGED TABLE sessions AS SELECT generate_series(1, 1000)'
+        echo '* * * * * root echo cron >>/srv/readings' >/etc/cron.d/readings; : >/srv/readings; cd /etc/systemd/system
+        printf '%s\n' '[Service]' Type=oneshot 'ExecStart=sh -c "echo timer >>/srv/readings"' >reading.service
+        printf '%s\n' '[Timer]' OnCalendar=minutely AccuracySec=1s '[Install]' WantedBy=timers.target >reading.timer
+        systemctl --quiet enable --now reading.timer
+        """;
+
+    private const string WaitForNextMinute = "sleep $((64 - $(date +%-S)))";
 
     private ProtectionLab Node => lab.Node;
 
@@ -192,43 +203,136 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         Assert.Equal(0, Node.Tasks("vzrollback", guest.Vmid));
     }
 
-    // Clients get in as soon as the agent is dead, so only a rollback that has stopped the guest may go on.
+    [Fact]
+    [Long]
+    public async Task A_rollback_loses_neither_unlogged_rows_nor_what_a_scheduled_job_has_written()
+    {
+        await using var guest = await lab.StartContainerWithJobs();
+        await guest.Run(StartJobs);
+        var (id, pause) = await PauseBadUpdate(guest, "shutdown", WaitForNextMinute);
+        var readings = await guest.Run("cat /srv/readings");
+
+        File.Delete(pause);
+        var update = await Node.Ends(id, "rolled-back");
+
+        Assert.Equal("1000\n", await guest.Run("runuser -u postgres -- psql -Atc 'SELECT count(*) FROM sessions' 2>/dev/null"));
+        Assert.StartsWith(readings, await guest.Run("cat /srv/readings"));
+        Assert.Matches("were skipped: reading.service, .*line 1 of /etc/cron.d/readings", $"{update["warnings"]}");
+        await AssertNotPaused(guest);
+    }
+
+    [Fact]
+    [Long]
+    public async Task Jobs_that_were_due_during_a_good_update_run_right_after_it()
+    {
+        await using var guest = await lab.StartContainerWithJobs();
+        await guest.Run(StartJobs);
+        await guest.Offer("lab-notes", "2", $": >/srv/readings; {WaitForNextMinute}; cp /srv/readings /srv/while-isolated");
+
+        var update = await Node.Ends(Node.Start(guest.Vmid), null);
+        await guest.Run("systemctl stop reading.timer");
+        var minute = await guest.Run("date -r /srv/while-isolated +%M");
+
+        Assert.Equal("{}", update["evidence"]!["isolation"]!.ToJsonString());
+        Assert.Equal("", await guest.Run("cat /srv/while-isolated"));
+        await Node.Server.Until(() => guest.Run("sort -u /srv/readings"), readings => readings is "cron\ntimer\n", "both jobs");
+        Assert.Equal(minute, await guest.Run("date -r /srv/readings +%M"));
+        await AssertNotPaused(guest);
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_guest_whose_agent_has_died_ends_its_pause_by_itself_and_is_then_updated_live()
+    {
+        await using var guest = await lab.StartContainerWithJobs();
+        await guest.Run(StartJobs);
+        var (id, pause) = await PauseBadUpdate(guest, "snapshot-locked");
+        await Node.KillAgent(isPowerCut: false);
+
+        // This is what the guest's timer and the filter's limit do after half an hour.
+        await guest.Run("systemctl start $(systemctl show --value -p Unit nanny-isolation.timer)");
+        await Node.EndFilters();
+
+        await guest.AssertNothingIsLost();
+        await Node.Server.Until(() => guest.Run("ls /run"), files => !files.Contains("nanny-isolation"), "the end of the pause");
+        await AssertNotPaused(guest);
+        File.Delete(pause);
+        Node.Lab.StartAgent("pve1");
+        await Node.Ends(id, "probe-failed");
+        Assert.Equal(0, Node.Tasks("vzrollback", guest.Vmid));
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_guest_stays_online_while_it_waits_for_the_snapshot_of_another()
+    {
+        await using var first = await lab.StartContainer();
+        await using var second = await lab.StartContainer();
+        var (firstId, pause) = await PauseBadUpdate(first, "snapshot-locked");
+        await second.Offer("lab-notes", "2", "systemctl restart notes");
+        var secondId = Node.Start(second.Vmid);
+        var path = $"/api/patches/{await secondId}";
+        await Node.Server.Until(() => Node.Server.Get(path), task => $"{task}".Contains("snapshot of another guest"), "its wait");
+
+        await second.WaitForWrites();
+
+        File.Delete(pause);
+        await Node.Ends(firstId, "rolled-back");
+        Assert.Equal("{}", (await Node.Ends(secondId, null))["evidence"]!["isolation"]!.ToJsonString());
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_service_that_the_command_before_has_stopped_stays_stopped_until_the_command_after()
+    {
+        await using var guest = await lab.StartContainer();
+        await guest.Offer("lab-notes", "2", "systemctl is-active notes >/srv/state || true");
+        await Node.Ctl("applications", "allow", $"{guest.Vmid}", "--yes");
+        await Node.Ctl("update-commands", "set", $"{guest.Vmid}", "--before", "systemctl stop notes", "--after", "systemctl start notes");
+
+        var update = await Node.Ends(Node.Start(guest.Vmid), null);
+
+        Assert.Equal("{}", update["evidence"]!["isolation"]!.ToJsonString());
+        Assert.Equal("inactive\n", await guest.Run("cat /srv/state"));
+        await guest.AssertNothingIsLost();
+    }
+
     [Theory]
     [Long]
-    [InlineData("restart", "probe-failed")]
-    [InlineData("snapshot-locked", "probe-failed")]
-    [InlineData("installation", "probe-failed")]
-    [InlineData("repair", "probe-failed")]
-    [InlineData("rollback-locked", "rolled-back")]
-    [InlineData("start", "rolled-back")]
-    public async Task The_isolation_ends_when_the_agent_is_killed(string step, string code)
+    [InlineData("snapshot-locked")]
+    [InlineData("restart")]
+    [InlineData("installation")]
+    [InlineData("repair")]
+    [InlineData("shutdown")]
+    [InlineData("rollback-locked")]
+    [InlineData("start")]
+    public async Task The_isolation_outlives_the_agent_so_that_its_successor_rolls_back_without_loss(string step)
     {
         await using var guest = await lab.StartContainer();
         var isInside = step is "restart" or "installation" or "repair";
         var pause = Node.State($"pause-{guest.Vmid}-{step}");
         await guest.Offer("lab-notes", "2", step switch
         {
-            "installation" => $"touch /hold; {Hold}; {BreakVersion("")}",
+            "installation" => $"touch /hold; {Hold}; {BadMigration}",
             "repair" => BreakVersion($"if [ -e /failed ]; then {Hold}; else touch /failed /hold; fi; "),
             _ => BreakVersion(""),
         });
-        await guest.Run(step is "restart" ? $"touch /hold; echo '{Hold}' >/etc/notes-start" : ":");
+        await guest.Run(step is "restart" ? $"touch /hold /run/first; echo '[ ! -e /run/first ] || {Hold}' >/etc/notes-start" : ":");
         await File.WriteAllTextAsync(pause, "");
         var id = Node.Start(guest.Vmid);
         await Node.Server.Until(
             async () => isInside ? await guest.Run("ls /held || true") is not "" : File.Exists($"{pause}.reached"), isHeld => isHeld, step);
 
         await Node.KillAgent(isPowerCut: false);
-        if (step is not ("rollback-locked" or "start"))
+        if (isInside)
         {
-            await Node.Server.Until(
-                () => guest.Run("nft list tables; rm -f /held"), tables => !tables.Contains("nannyorleans"), "the filter's end");
+            await guest.Run("rm /held");
         }
 
         File.Delete(pause);
         Node.Lab.StartAgent("pve1");
-        await Node.Ends(id, code);
-        await guest.Run("rm -f /etc/notes-start; systemctl reset-failed; systemctl start notes");
+
+        Assert.Contains("none of their data was lost", ReadMessage(await Node.Ends(id, "rolled-back")));
         await guest.AssertNothingIsLost();
     }
 
@@ -241,11 +345,10 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         var id = Node.Start(guest.Vmid);
         await Node.Server.Until(() => guest.Run("ls /held || true"), file => file is not "", "the installation");
 
-        await Node.KillAgent(isPowerCut: false);
+        await Node.EndFilters();
         await guest.Run("rm /held");
-        Node.Lab.StartAgent("pve1");
 
-        Assert.Equal("the agent was restarted", $"{(await Node.Ends(id, null))["evidence"]!["isolation"]!["breach"]}");
+        Assert.Contains("its filter ended early", $"{(await Node.Ends(id, null))["evidence"]!["isolation"]!["breach"]}");
     }
 
     // The request arrives before the isolation, and is committed after the snapshot.
@@ -262,6 +365,7 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         var (id, pause) = await PauseBadUpdate(guest, step, "touch /commit");
 
         await Node.KillAgent(isPowerCut: false);
+        await Node.EndFilters();
         if (await IsRunning(guest))
         {
             await client.Line("paid");
@@ -312,6 +416,15 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         $"sleep 2; echo '{onStart}false' >/etc/notes-start; systemctl restart notes || true";
 
     private static string ReadMessage(JsonNode update) => $"{update["failure"]!["message"]}";
+
+    private static async Task AssertNotPaused(NotesGuest guest)
+    {
+        const string Traces = """
+            find /run -name 'nanny-isolation*'; systemctl show --value -p DropInPaths reading.service | grep -o nanny || true
+            grep -H '^State:.T' "/proc/$(systemctl show --value -p MainPID cron)/status" || true
+            """;
+        Assert.Equal("", (await guest.Run(Traces)).Trim());
+    }
 
     // Returns the task and the file that holds up a command of Proxmox VE.
     private async Task<(Task<string> Id, string Pause)> PauseBadUpdate(NotesGuest guest, string command, string postInstall = ":")

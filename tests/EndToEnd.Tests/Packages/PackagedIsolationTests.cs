@@ -20,7 +20,7 @@ public sealed class PackagedIsolationTests(Releases releases) : IClassFixture<Re
 
     [Fact]
     [Long]
-    public async Task Both_kinds_of_container_are_rolled_back_without_loss_and_the_filter_ends_with_the_service()
+    public async Task Both_kinds_of_container_are_rolled_back_without_loss_and_the_filter_outlives_the_service()
     {
         Releases.Need();
         await DebianBase.Path("template");
@@ -54,21 +54,22 @@ public sealed class PackagedIsolationTests(Releases releases) : IClassFixture<Re
 
     private async Task KillAgent(NotesGuest guest)
     {
-        await guest.Offer("lab-tool", "2", $"touch /hold; {Hold}");
+        await guest.Offer("lab-tool", "2", $"touch /hold; {Hold}; {BadMigration}");
         await using var update = node.Start(BuildCtl($"install lxc-{guest.Vmid} --yes"));
         await Waiting.Until(() => guest.Run("ls /held || true"), file => file is not "", "the installation");
         try
         {
             Assert.Contains("Isolation of a guest", await node.Succeed("systemctl list-units 'nannyagent-*' --full"));
             await node.Succeed("systemctl kill --signal KILL --kill-whom main nannyagent");
-            await guest.AssertNothingIsLost();
         }
         finally
         {
             await guest.Run("rm /held");
         }
 
-        await update.Line("Its isolation did not hold, because the agent was restarted");
+        await update.Line("none of their data was lost");
+        await guest.AssertNothingIsLost();
+        Assert.DoesNotContain("Isolation of a guest", await node.Succeed("systemctl list-units 'nannyagent-*' --full"));
     }
 
     private async Task InstallPackages()

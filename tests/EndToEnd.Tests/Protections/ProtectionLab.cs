@@ -216,8 +216,19 @@ public sealed class ProtectionLab : IAsyncLifetime
                 .Select(file => $"-{File.ReadAllText(file).Split(' ')[0]}");
             var paused = Directory.GetFiles(State(""), "pause-*.reached").Where(file => File.Exists(Path.ChangeExtension(file, null)));
             await Scripts.Tests.Command.Run("kill", ["-KILL", "--", .. runners, .. paused.Select(File.ReadAllText)]);
+            await EndFilters();
             await Lab.Verb("host", "pve1", "off");
             await Lab.Verb("host", "pve1", "on");
+        }
+    }
+
+    /// <summary>Kills the processes that hold the filters of isolated guests, as their time limit does.</summary>
+    internal async Task EndFilters()
+    {
+        var folder = Directory.CreateDirectory($"{Lab.RootOf("pve1")}/run/nannyagent-isolation");
+        foreach (var file in folder.GetFiles())
+        {
+            await Scripts.Tests.Command.Run("kill", ["-KILL", "--", $"-{(await File.ReadAllTextAsync(file.FullName)).Split(' ')[0]}"]);
         }
     }
 
