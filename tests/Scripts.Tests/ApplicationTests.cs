@@ -236,7 +236,7 @@ public sealed class ApplicationTests
     }
 
     [Theory]
-    [InlineData("echo Looking", Newer, "not-updated", "still at 1.0.*ends with: Looking")]
+    [InlineData("echo Looking", Newer, "not-updated", "^(?!.*Looking).*still at 1.0.*task's output")]
     [InlineData("", NoNewest, "not-updated", "could not be downloaded", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("echo 'No Wiki Installation Found!'", NoNewest, "not-updated", "no installation", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("echo 'API rate limit exceeded'", Newer, "not-updated", "no answer from the forge",

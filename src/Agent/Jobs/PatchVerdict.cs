@@ -28,7 +28,9 @@ internal static class PatchVerdict
         var last = LastLines(stderr.Replace(SettlingMarker, string.Empty, StringComparison.Ordinal), Said);
         last.RemoveRange(0, last.LastIndexOf(Marker) + 1);
         last.RemoveAll(line => line.StartsWith(StepReporter.Marker, StringComparison.Ordinal));
-        var words = last is [] ? null : PlainText.Of(string.Join("; ", last), Longest);
+
+        // An application's update command may print a password, and this text ends up in notifications.
+        var words = last is [] || job.Applications is not null ? null : PlainText.Of(string.Join("; ", last), Longest);
         return exitCode switch
         {
             0 => null,

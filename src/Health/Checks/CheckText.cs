@@ -193,6 +193,12 @@ public static class CheckText
             return $"the {id} answers {Print(failure)[StatusPrefix.Length..]}";
         }
 
+        // The output of the owner's command may contain a password, and this text ends up in notifications.
+        if (id.Type is CheckType.Other && failure?.Detail.Split(' ') is ["exit", "code", var exitCode, ..])
+        {
+            return $"{id}: exit code {exitCode}";
+        }
+
         return (id.Type, failure?.Type) switch
         {
             (CheckType.TcpPort, FailureType.Gone) => $"port {id.Port} stopped answering",

@@ -227,7 +227,7 @@ ask_for_version() {
     case $rc in
         0) ;;
         124 | 137 | 143) reason="Its version command did not end within $version_seconds seconds." ;;
-        *) reason="Its version command ended with exit code $rc. $(end_of_output)" ;;
+        *) reason="Its version command ended with exit code $rc. $(show_output)" ;;
     esac
     [ -z "$reason" ] || return 0
 
@@ -260,7 +260,7 @@ ask_for_version() {
         }' "$work/log" >"$work/parts"
     awk -F '\t' -v OFS='\t' '{ print "command " $1, $2, $2 }' "$work/parts" >"$work/versions"
     need_room
-    [ -s "$work/parts" ] || reason="Its version command printed no version. $(end_of_output)"
+    [ -s "$work/parts" ] || reason="Its version command printed no version. $(show_output)"
 }
 
 # A command is run from a file: no list of processes shows it then, and systemd-run does not replace its variables.
@@ -317,15 +317,15 @@ end_group() {
     [ -z "$stopping" ] || rc=143
 }
 
-# The last lines of the output as one sentence, without colours and progress bars.
-end_of_output() {
-    LC_ALL=C awk '
-        { sub(/\r+$/, ""); sub(/^.*\r/, ""); gsub(/\033\[[0-9;?]*[A-Za-z]/, ""); gsub(/[\001-\037\177 ]+/, " "); gsub(/^ | $/, "") }
-        /[A-Za-z0-9]/ && $0 != line[count] { line[++count] = substr($0, 1, 200) }
-        END {
-            for (i = count; i > 0 && i > count - 5 && length(text) < 300; i--) text = line[i] (text == "" ? "" : " | ") text
-            print (count ? "Its output ends with: " text : "It printed nothing.")
-        }' "$work/log"
+# Messages end up in notifications, and a command may print a password. So they only point to the task's output.
+point_to_output() {
+    if output_has '[[:alnum:]]'; then echo "The task's output shows what it printed."; else echo 'It printed nothing.'; fi
+}
+
+# The same for a command that has run quietly.
+show_output() {
+    tail -n 5 "$work/log" | cut -c 1-400 >&2
+    point_to_output
 }
 
 output_has() { LC_ALL=C grep -aqiE -e "$1" "$work/log"; }
@@ -373,7 +373,7 @@ install_application() {
     [ -z "$address" ] || remember_places
     run_update
     exit_code=$rc
-    output=$(end_of_output)
+    output=$(point_to_output)
     find_obstacle
     if [ -n "$stopping" ]; then
         judge_stop

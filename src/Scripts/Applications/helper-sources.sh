@@ -68,7 +68,7 @@ ask_for_newest() {
         "ask_$1" "$2"
         [ "$effect" != nothing ] || go_on
         answer=$(sed -nE "s/$pattern/\\1/p" "$work/log" | head -n 1)
-        if [ "$rc" -ne 0 ] || [ -z "$answer" ]; then answer='' why="The guest's $1 could not tell it. $(end_of_output)"; fi
+        if [ "$rc" -ne 0 ] || [ -z "$answer" ]; then answer='' why="The guest's $1 could not tell it. $(show_output)"; fi
     fi
     printf '%s\t%s\t%s\n' "$1:$2" "$answer" "$why" >>"$work/asked"
 }
