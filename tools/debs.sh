@@ -56,6 +56,7 @@ package_command() {
     (cd "$repository" && du -h -- *"_${version}_"*)
     if [[ -n $key ]]; then
         echo "Fingerprint of the release key: $(sha256sum <"$repository/key.gpg" | cut -c 1-64)"
+        echo "Checksum of the installer: $(sha256sum <"$repository/setup.sh" | cut -c 1-64)"
     else
         echo "Not signed: this server has no agents to give to hosts. For that, add --sign release.key"
     fi
@@ -199,6 +200,12 @@ make_release_key() {
         --quick-generate-key 'NannyOrleans release' ed25519 sign never 2>/dev/null
     (umask 077 && gpg --batch --armor --export-secret-keys >"$1")
     say "Created the release key $1. Keep it, but not on the server, because upgrades must be signed with it"
+}
+
+# print_installer_command DIRECTORY URL OPTION...: the installer checks the packages, so this command has to check the installer.
+print_installer_command() {
+    echo "curl -fsSL $2/setup.sh -o nanny-setup.sh && echo '$(sha256sum <"$1/setup.sh" | cut -c 1-64)  nanny-setup.sh' | sha256sum -c" \
+        "&& bash nanny-setup.sh ${*:3}"
 }
 
 # sign_repository DIRECTORY: makes the packages there a flat apt repository.

@@ -139,7 +139,7 @@ notes() {
 To install, run this as root on a Proxmox VE host:
 
 \`\`\`sh
-curl -fsSL $address/setup.sh | bash -s -- --key $(sed -n 's/^release[.]key //p' "$fingerprints")
+$(print_installer_command "$unfinished" "$address" --key "$(sed -n 's/^release[.]key //p' "$fingerprints")")
 \`\`\`
 
 END

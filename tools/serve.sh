@@ -18,9 +18,8 @@ serve_command() {
 
 To install or upgrade NannyOrleans, run this as root on a Proxmox VE node:
 
-curl -fsSL $url/setup.sh | bash -s -- --copy-from $url --key $(sha256sum <"$repository/key.gpg" | cut -c 1-64)
+$(print_installer_command "$repository" "$url" --copy-from "$url" --key "$(sha256sum <"$repository/key.gpg" | cut -c 1-64)")
 
-The installer is served over plain HTTP and runs as root, so only do this on a network that you trust.
 Press Ctrl-C when the installer has finished. Keep $key, because upgrades must be signed with it.
 END
     trap 'exit 0' INT TERM

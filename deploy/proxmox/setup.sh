@@ -12,7 +12,7 @@ kept_copy=${NANNY_SETUP_COPY:-/var/lib/nannyorleans-setup}
 
 usage() {
     [[ $program == create.sh ]] || cat <<'END'
-Usage, as root on a Proxmox VE node: curl -fsSL REPOSITORY/setup.sh | bash -s -- --key FINGERPRINT [OPTION...]
+Usage, as root on a Proxmox VE node: bash setup.sh --key FINGERPRINT [OPTION...]
 
 Creates a container for the server, turns on snapshots before updates, and connects all nodes of this cluster over HTTPS.
 Run it again after a failure, or on a new node of the cluster: it only does what is missing.
@@ -195,7 +195,7 @@ create_from_package() {
     trap - EXIT
     cat <<END
 
-The server is at http://$address:8090; the first password is above. Keep this address fixed: agents connect to it.
+The server is at https://$address:8443; the first password is above. Keep this address fixed: agents connect to it.
 
 Warning: a rolling update that restarts this node takes the server down with it. This node goes last, and the update goes on
 when the container is back. Leave "Start at boot" on for container $id.

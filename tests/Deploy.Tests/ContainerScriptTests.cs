@@ -24,7 +24,7 @@ public sealed class ContainerScriptTests : IDisposable
     {
         var (code, said) = await Create("--storage", "tank", "--memory", "512", "--bridge", "vmbr1");
         Assert.True(code is 0, said);
-        Assert.Matches("(?s)http://192.0.2.7:8090.*takes the server down with it", said);
+        Assert.Matches("(?s)https://192.0.2.7:8443.*takes the server down with it", said);
         Assert.Matches(
             "(?s)^pct create 117 local:vztmpl/debian-12-standard_12.12-1.* --unprivileged 1 .* --onboot 1 .* --memory 512 --rootfs tank:8 "
             + "--net0 name=eth0,bridge=vmbr1,ip=dhcp\npct start 117.*pct push 117 server.deb.*apt-get -qq -y install",

@@ -29,8 +29,10 @@ public sealed class PublishingTests : IDisposable
         Assert.Equal("14", await Succeed($"{There} sha256sum --check SHA256SUMS | wc -l"));
         Assert.Equal("repository='https://files.example.com/repo'", await Succeed($"{There} grep ^repository= setup.sh"));
         var fingerprint = await Succeed($"{There} sha256sum key.gpg | cut -c -64");
+        var checksum = await Succeed($"{There} sha256sum setup.sh | cut -c -64");
         Assert.EndsWith(
-            $"curl -fsSL https://files.example.com/repo/setup.sh | bash -s -- --key {fingerprint}"
+            $"curl -fsSL https://files.example.com/repo/setup.sh -o nanny-setup.sh && echo '{checksum}  nanny-setup.sh' | sha256sum -c "
+            + $"&& bash nanny-setup.sh --key {fingerprint}"
             + "\n```\n\n### Updates\n\n- One line in two (docs/two.md).\n- Another.",
             await Succeed($"{There} cat NOTES.md"));
 
@@ -111,10 +113,16 @@ public sealed class PublishingTests : IDisposable
         var download = $"curl -fsS --noproxy '*' http://{url.Authority}";
 
         var key = await Succeed($"{download}/key.gpg | sha256sum | cut -c -64");
+        var checksum = await Succeed("sha256sum deploy/proxmox/setup.sh | cut -c -64");
         var general = line.Replace(url.Authority, "BUILD-MACHINE:8000", StringComparison.Ordinal)
+            .Replace(checksum, "CHECKSUM", StringComparison.Ordinal)
             .Replace(key, "FINGERPRINT", StringComparison.Ordinal);
         Assert.Contains(general, await File.ReadAllLinesAsync($"{Deployment.Repository}/README.md"));
-        await Succeed($"{download}/setup.sh | cmp - deploy/proxmox/setup.sh");
+        var install = $"cd .. && export no_proxy=* && {line} --help";
+        Assert.Contains("Usage", await Succeed(install));
+        await Succeed("echo 'echo forged' >repo/setup.sh");
+        var (code, said) = await Run(install);
+        Assert.True(code is not 0 && !said.Contains("forged"), said);
         Assert.Empty(await Succeed("git status --porcelain"));
         Assert.Contains("Choose a free port", (await Run($"{Serve} --port {url.Port}")).Said);
         Assert.Contains("key must be outside", (await Run($"{Serve} --repository . --sign own.key")).Said);

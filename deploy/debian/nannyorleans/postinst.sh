@@ -150,6 +150,9 @@ NANNY_urls=http://*:8090;https://*:8443
 #NANNY_Tls__CertificateFile=/etc/nannyorleans/certificate.pem
 #NANNY_Tls__KeyFile=/etc/nannyorleans/key.pem
 END
+    # A restored installation may have agents that use HTTP, so its backup decides.
+    awaits_restore || echo 'The HTTP port is closed. To open it: nannyctl server open-http-port' |
+        install -m 600 -o nannyorleans -g nannyorleans /dev/stdin "$data/plain-port-closed"
 fi
 
 before=$(readlink "$home/good" || true)

@@ -66,7 +66,7 @@ internal static class BackupReading
         BackupFiles.Write(swap.Stage(RestoreMarkFile.Name), RestoreMarkFile.Serialize(restored));
         var journals = BackupContents.Databases.SelectMany(file => (string[])[$"{file}-wal", $"{file}-shm"]);
         string[] previous = [.. files, .. journals, RestoreMarkFile.Name];
-        swap.Apply(replaces ? previous.Union([HttpsFiles.Authority]) : previous, begun);
+        swap.Apply(replaces ? previous.Union(BackupContents.Optional) : previous, begun);
         File.Delete(begun);
         swap.Commit();
         return Path.GetFullPath(options.DataDirectory);
@@ -92,6 +92,11 @@ internal static class BackupReading
 
             BackupFiles.Copy(saved, swap.Stage(key));
             changed.Add(key);
+        }
+
+        if (replaces && !keys.Contains(HttpsFiles.PlainPortClosed))
+        {
+            changed.Add(HttpsFiles.PlainPortClosed);
         }
 
         var dump = Path.Combine(directory, BackupContents.Dump);

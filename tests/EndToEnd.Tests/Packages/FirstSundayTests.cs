@@ -199,7 +199,7 @@ public sealed class FirstSundayTests : IDisposable
         // The other answer is one click too, and needs the internet.
         await Click(Button("Leave off"));
         await Shows("4 of 5 done");
-        await The_plain_port_lets_a_browser_sign_in_too(chromium);
+        await The_plain_port_only_lets_a_browser_sign_in_once_it_is_opened(chromium);
         return clicks;
 
         ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
@@ -220,8 +220,10 @@ public sealed class FirstSundayTests : IDisposable
     }
 
     // Only here is the server's address not localhost, which a browser treats like HTTPS.
-    private async Task The_plain_port_lets_a_browser_sign_in_too(Chromium chromium)
+    private async Task The_plain_port_only_lets_a_browser_sign_in_once_it_is_opened(Chromium chromium)
     {
+        Assert.Contains("plain-port-closed", await machine.Succeed($"curl -s http://{Address}:8090/api/agents"));
+        await machine.Succeed($"{Curl("/api/server/plain-port/open")} -X POST");
         var page = await chromium.Browser.NewPageAsync(new() { TimezoneId = Chromium.Zone.Id });
         page.SetDefaultTimeout((float)Waiting.Limit.TotalMilliseconds);
         await page.GotoAsync($"http://{Address}:8090");

@@ -73,13 +73,14 @@ public sealed class ReadmeInstallationTests : IDisposable
             ["nsenter", $"--net={buildNetwork}", "sh", "-c", build], new Dictionary<string, string> { ["NANNY_COMPRESSOR"] = "none" });
         var printed = await serving.Line("curl ");
         var installer = commands[1].Replace("BUILD-MACHINE", "10.99.255.254", StringComparison.Ordinal)
+            .Replace("CHECKSUM", Regex.Match(printed, "'([0-9a-f]{64}) ").Groups[1].Value, StringComparison.Ordinal)
             .Replace("FINGERPRINT", printed.Split(' ')[^1], StringComparison.Ordinal);
         Assert.Equal(installer, printed);
 
         var output = await Run($"{installer} --ip {Address}/16");
 
         Assert.Equal(0, await serving.Terminate());
-        var download = installer.Split('|')[0];
+        var download = installer.Split(" && ")[0];
         await Waiting.Until(() => node.Try(download), said => said.Contains("curl: (7)"), "the build machine to be off");
         Assert.Equal(version, await ReadServerVersion());
         Assert.Equal($"{version}\n", await node.Succeed("cat /usr/lib/nannyagent/version"));

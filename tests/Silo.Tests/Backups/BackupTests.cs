@@ -242,6 +242,18 @@ public sealed class BackupTests(SharedPostgres postgres) : IDisposable
     }
 
     [Fact]
+    public async Task A_backup_whose_HTTP_port_was_open_opens_that_of_a_new_installation()
+    {
+        Save();
+        await BackupReading.Restore(Fresh.Options, Saved);
+        File.WriteAllText(Fresh.PathOf(HttpsFiles.PlainPortClosed), "closed");
+
+        await BackupReading.Restore(Fresh.Options, Saved, replaces: true);
+
+        Assert.False(File.Exists(Fresh.PathOf(HttpsFiles.PlainPortClosed)));
+    }
+
+    [Fact]
     public async Task The_authority_and_a_closed_plain_port_are_restored_and_checked_like_the_keys()
     {
         File.WriteAllText(data.PathOf(HttpsFiles.Authority), "what hosts have pinned");
