@@ -33,6 +33,7 @@ public sealed class IsolationTests
     [InlineData("@database-host\t10.0.0.9\tconnection\n@own-name\t10.0.0.9", null)]
     [InlineData("@unsaved\tredis-server", "only in memory")]
     [InlineData("@running\tdocker\taa\ttrue\tbridge\t", "started with --rm")]
+    [InlineData("@stored\tshop.service", "stopping shop.service would delete")]
     [InlineData("@swarm", "Docker swarm")]
     [InlineData("@direct-network\tlan", "container network lan")]
     [InlineData("@raw-socket\tdhclient", null)]

@@ -10,6 +10,7 @@ public sealed class PodmanTests : IDisposable
         #!/bin/sh
         case $* in
             ps*) echo ids ;;
+            'container diff'*) ;;
             container*) cat "${0%/*}/containers" ;;
             *.Os*) echo linux/amd64 shop@sha256:old ;;
             image*) echo running ;;

@@ -12,7 +12,9 @@ namespace NannyOrleans.Agent.HealthChecks;
 internal static class HealthScripts
 {
     private static readonly string[] FailureFacts = ["repair-services.sh", "observe-failure.sh"];
-    private static readonly string[] IsolationFacts = ["observe.sh", "external-data.sh", "observe-isolation.sh"];
+    private static readonly string[] IsolationFacts =
+        ["observe.sh", "external-data.sh", "written-files.sh", "stored-files.sh", "observe-isolation.sh"];
+
     private static readonly string[] Pause = ["observe.sh", "pause-guest.sh"];
     private static readonly string[] ServiceRules = ["services.sh", "service-kinds.sh"];
     private static readonly string[] WriteRules = ["written-files.sh", "observe-writes.sh"];

@@ -145,6 +145,11 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
             return $"the user service {unit.Id.Name} can't be restarted to save its data";
         }
 
+        if (facts.FindNames("@stored").FirstOrDefault() is { } keeper)
+        {
+            return $"stopping {keeper} would delete the files that its container keeps outside its volumes";
+        }
+
         if (ListContainers().Any(container => container.IsRemovedOnStop && !IsRunByService(container)))
         {
             return "one of its containers was started with --rm, so stopping it would remove it";

@@ -55,13 +55,13 @@ public static class ScriptParts
         "compose-update.sh" =>
         [
             "common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh", "written-files.sh", "image-reverts.sh",
-            "external-data.sh", "compose-containers.sh", "compose-files.sh", "compose-jobs.sh", "compose-addresses.sh",
-            "compose-projects.sh", "compose-install.sh", name,
+            "stored-files.sh", "image-files.sh", "external-data.sh", "compose-containers.sh", "compose-files.sh", "compose-jobs.sh",
+            "compose-addresses.sh", "compose-projects.sh", "compose-install.sh", name,
         ],
         "podman-update.sh" =>
         [
             "common.sh", "applications.sh", "registry.sh", "image-tags.sh", "image-downloads.sh", "written-files.sh", "image-reverts.sh",
-            "external-data.sh", name,
+            "stored-files.sh", "image-files.sh", "external-data.sh", name,
         ],
         "application-update.sh" =>
             ["common.sh", "applications.sh", "stopped-services.sh", "helper-script.sh", "helper-sources.sh", "helper-states.sh", name],

@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2016,SC2154 # awk's own text; observe.sh and external-data.sh stand before this
+# shellcheck shell=sh disable=SC2016,SC2154 # awk's own text; observe.sh, external-data.sh and stored-files.sh stand before this
 # Lists the facts that decide whether a guest can be isolated during an update, which IsolationSafety in src/Health judges. The output has
 # the format of observe.sh.
 
@@ -97,5 +97,15 @@ observe_running_containers() {
     found=$(timeout 15 "$1" container inspect -f "$format" $ids) || return 1
     printf '%s\n' "$found" | tr -d '"' | while IFS='|' read -r id is_removed network unit; do
         printf '@running\t%s\t%s\t%s\t%s\t%s\n' "$1" "$id" "$is_removed" "$network" "$unit"
+        [ -z "$unit" ] || ! has_stored_files "$1" "$id" || printf '@stored\t%s\n' "$unit"
     done
 }
+
+# has_stored_files ENGINE ID: a Podman unit removes its container when it stops. One that can't be searched counts.
+# shellcheck disable=SC2034 # for list_stored_files
+has_stored_files() (
+    engine=$1 container=$2 mode=dry-run
+    work=$(mktemp -d) || exit 0
+    trap 'rm -rf "$work"' EXIT
+    ! list_stored_files </dev/null || [ -s "$work/stored" ]
+)

@@ -52,6 +52,21 @@ list_planned_containers() {
         container() && in_project && project in is_planned { print id }' "$work/plan" "$work/containers"
 }
 
+# Prints project and container for those that are due, or bound to one that is. The latter also count for the project that they follow.
+# The containers of an update that was cut off have been searched, and may be gone.
+list_replaced_containers() {
+    list_due_items >"$work/plan"
+    order_services
+    awk -F '\t' -v OFS='\t' "$container_fields$project_functions"'
+        part == "order" { if ($2 != "restart") goes[$1] = 1; next }
+        part == "unfinished" { delete goes[$1]; next }
+        part == "shares" { if ($NF in goes) follows[$1] = project_of($NF); next }
+        !container() || !runs || !(item in goes) { next }
+        { print project, id }
+        (item in follows) && follows[item] != project { print follows[item], id }' \
+        part=order "$work/order" part=unfinished "$work/unfinished" part=shares "$work/shares" part=containers "$work/containers"
+}
+
 # Writes outside. A container's own table of mounts has volumes of the type nfs, and what lies behind a link or below a mount. One that does
 # not run has none, so the machine's table is asked too. No share is touched: one whose server is down would never answer.
 find_shares() {

@@ -54,6 +54,8 @@ main() {
         check_service
     done 4<"$work/services"
     keep_jobs_with_services
+    list_replaced_containers >"$work/replaced-containers"
+    leave_stored_files_alone
     [ "$mode" = apply ] || note_stopped
     make_plan
     if [ "$mode" != apply ]; then
@@ -244,7 +246,8 @@ find_refused() {
     [ "$stage" = install ] || return 0
     [ ! -f "$state/refused" ] || among "$state/refused" "$work/differing" >>"$work/refused"
     cut -d "$unit" -f 1 "$work/services" >"$work/running"
-    { beyond "$work/running" "$work/wanted"; beyond "$work/differing" "$work/kept"; } >"$work/missed"
+    awk -F '\t' '$6 == "files-outside-volumes"' "$work/items" | cat - "$work/differing" >"$work/explained"
+    { beyond "$work/running" "$work/wanted"; beyond "$work/explained" "$work/kept"; } >"$work/missed"
     [ ! -s "$work/missed" ] || warn \
         "Not updated, since they were stopped or changed after their images were pulled: $(names_in "$work/missed")."
 }

@@ -43,6 +43,8 @@ main() {
         list_containers
         while IFS='|' read -r name service policy reference running <&4; do check_container; done 4<"$work/containers"
         note_rootless
+        list_replaced_containers >"$work/replaced-containers"
+        leave_stored_files_alone
         leave_what_is_bound
         make_plan
     fi
@@ -137,6 +139,29 @@ note_rootless() {
         note_item "podman:rootless/$user" unknown '' '' '' rootless \
             "User $user runs containers without root. They are not checked. Run \"podman auto-update\" as that user."
     done <"$work/users"
+}
+
+# Prints unit and container. A unit's restart replaces all its containers, and those of the units that require it.
+list_replaced_containers() {
+    list_due_items >"$work/due-now"
+    among "$work/due-now" "$work/table" | cut -f 2 | sort -u | while read -r due; do
+        list_restarted_units "$due" | awk -F '\t' -v OFS='\t' -v group="${due%.service}" '
+            part == "units" { is_restarted[$0] = 1; next }
+            $2 in is_restarted { sub(/.*\//, "", $1); print group, $1 }' part=units - part=all "$work/table"
+    done
+}
+
+list_restarted_units() {
+    known=' '
+    while [ $# -gt 0 ]; do
+        next=$1
+        shift
+        case $known in *" $next "*) continue ;; esac
+        known="$known$next "
+        echo "$next"
+        # shellcheck disable=SC2046 # names without blanks
+        set -- "$@" $(systemctl show --value --property RequiredBy,BoundBy,ConsistsOf -- "$next" </dev/null)
+    done
 }
 
 # take_container NAME: reads its line, and sets repository: the reference without its tag. A registry's port is no tag.

@@ -300,6 +300,9 @@ internal static class CodeLists
             ["files-differ"] = new(
                 "The files do not say what runs, or Compose can't read them. An update would apply more than an image.",
                 "Run `docker compose up -d`, or undo the change. Put variables from your shell into `.env`."),
+            ["files-outside-volumes"] = new(
+                "A container has stored files outside its volumes, or in an anonymous Podman volume. An update would delete them.",
+                "Move them into a volume. Or add the project or unit to `/etc/nanny-archive-files`, which archives them before an update."),
             ["files-missing"] = new(
                 "The files have moved, or lie inside a tool such as Portainer.",
                 "Update it in that tool, or make the containers again from the new place."),
