@@ -34,6 +34,7 @@ package_command() {
     mkdir -m 700 "$GNUPGHOME"
     [[ -z $key ]] || read_release_key
     for architecture in "${architectures[@]}"; do publish_programs; done
+    [[ -z $key || -e $staging/amd64/api/signatures.json ]] || sign_packaged_scripts
 
     # The server carries the agents that fit it, signed here: it never has the key.
     for architecture in "${architectures[@]}"; do make_deb nannyagent; done
@@ -84,6 +85,15 @@ publish_programs() {
     for project in Agent Ctl Api; do
         publish "$project" "$staging/$architecture/${project,,}" --runtime "$runtime" "${same[@]}" "${cross[@]}"
     done
+}
+
+# Every signed package gets them, because nodes that have switched to this key refuse the scripts of a server without it.
+sign_packaged_scripts() {
+    need_packages openssl
+    mkdir "$staging/scripts"
+    "$staging/amd64/api/nanny-api" export-scripts "$staging/scripts" || stop "The update scripts could not be exported."
+    derive_script_key "$key" >"$staging/scripts.key" || stop "openssl could not make the key for the update scripts."
+    print_script_signatures "$staging/scripts.key" "$staging/scripts" >"$staging/signatures.json"
 }
 
 # make_deb NAME: of deploy/debian/NAME, and of what files_of_NAME puts below $root.
@@ -143,6 +153,7 @@ files_of_nannyorleans() {
     mv "$root$home/version" "$root$home/packaged/"
     sed -i -E "s/[A-Z][a-z]{2}, [0-9]{2} [A-Z][a-z]{2} [0-9]{4} [0-9:]{8} GMT/$(date -d "@$SOURCE_DATE_EPOCH" '+%a, %d %b %Y %T GMT')/g" \
         "$root$home/packaged/nanny-api.staticwebassets.endpoints.json" # the files' Last-Modified
+    [[ ! -e $staging/signatures.json ]] || cp "$staging/signatures.json" "$root$home/packaged/"
     [[ -z $key ]] || cp -a "$staging/agents" "$root$home/packaged/packages"
     sed "$paths" deploy/backup.sh | install /dev/stdin "$root$home/backup.sh"
     install deploy/settings.sh "$root$home/"

@@ -29,7 +29,13 @@ internal sealed class ScriptCompatibility(AgentConnection connection, PatchSetti
             return entry;
         }
 
-        if (ScriptCatalogue.Find(job.Script.Name)?.Reference is not { } current || current.Sha256 == job.Script.Sha256)
+        if (ScriptCatalogue.Find(job.Script.Name)?.Reference is not { } current)
+        {
+            return entry;
+        }
+
+        // The upgrade may also have brought another signing key.
+        if (current.Sha256 == job.Script.Sha256 && !settings.Keys.LacksReleaseSignature(job.Script))
         {
             return entry;
         }

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text.Json;
 
 namespace NannyOrleans.Grains.Scripts;
@@ -10,10 +9,10 @@ public sealed record ReleaseSignatures(string Key, IReadOnlyDictionary<string, s
 {
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower, RespectRequiredConstructorParameters = true };
 
-    /// <summary>Those in this build; null when it has none.</summary>
-    public static ReleaseSignatures? Embedded()
+    /// <summary>Reads those that were installed beside the program; null when it has none.</summary>
+    public static ReleaseSignatures? ReadInstalled()
     {
-        using var stream = Assembly.GetExecutingAssembly().GetManifestResourceStream("signatures.json");
-        return stream is null ? null : JsonSerializer.Deserialize<ReleaseSignatures>(stream, Json);
+        var path = Path.Combine(AppContext.BaseDirectory, "signatures.json");
+        return File.Exists(path) ? JsonSerializer.Deserialize<ReleaseSignatures>(File.ReadAllText(path), Json) : null;
     }
 }

@@ -78,6 +78,10 @@ public sealed class ScriptKeys : IDisposable
         }
     }
 
+    /// <summary>True for a built-in script that was signed before this release's signatures were installed.</summary>
+    public bool LacksReleaseSignature(ScriptReference script) =>
+        release is not null && release.Signatures.GetValueOrDefault(script.Name) != script.Signature;
+
     /// <summary>Whether a script's signature is that of its signer.</summary>
     public bool IsGood(ScriptReference script)
     {

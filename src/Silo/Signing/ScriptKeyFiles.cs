@@ -13,7 +13,7 @@ public static class ScriptKeyFiles
     {
         if (services.All(service => service.ServiceType != typeof(ScriptKeys)))
         {
-            services.AddSingleton(Read(options, ReleaseSignatures.Embedded()));
+            services.AddSingleton(Read(options, ReleaseSignatures.ReadInstalled()));
             services.AddInstallationKey(options.PathOf(Catalogue));
             services.AddInstallationKey(options.PathOf(Custom));
         }
@@ -27,7 +27,10 @@ public static class ScriptKeyFiles
         try
         {
             var (catalogue, custom) = (Key(options.PathOf(Catalogue)), Key(options.PathOf(Custom)));
-            return new(catalogue.Key, custom.Key, release, [.. catalogue.Endorsements, .. custom.Endorsements]);
+
+            // Nodes that have pinned this server's key switch to the release's, and then no longer accept the server's.
+            KeyEndorsement[] handOver = release is null ? [] : [KeyEndorsement.Make(catalogue.Key, release.Key)];
+            return new(catalogue.Key, custom.Key, release, [.. handOver, .. catalogue.Endorsements, .. custom.Endorsements]);
         }
         catch (InvalidOperationException stale)
         {
@@ -51,7 +54,7 @@ public static class ScriptKeyFiles
                 var endorsed = KeyEndorsement.Make(old, Convert.ToBase64String(next.ExportSubjectPublicKeyInfo()));
 
                 // The newest last; those before it still lead hosts here that were away all the while.
-                KeyEndorsement[] all = [.. endorsements.TakeLast((KeyEndorsement.MaxCount / 2) - 1), endorsed];
+                KeyEndorsement[] all = [.. endorsements.TakeLast((KeyEndorsement.MaxCount / 2) - 2), endorsed];
                 KeyFile.Replace(path, string.Join('\n', [next.ExportPkcs8PrivateKeyPem(), .. all.Select(one => PemEncoding.WriteString(Endorsement, Encoding.ASCII.GetBytes(KeyEndorsement.Write([one])!)))]) + "\n");
             }
         }

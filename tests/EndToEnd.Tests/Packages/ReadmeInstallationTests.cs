@@ -41,6 +41,7 @@ public sealed class ReadmeInstallationTests : IDisposable
         await Ctl("setup --yes");
         await CheckWithoutBuildMachine();
         await Update(Web);
+        Assert.Contains("signatures.json", await InServer("ls /usr/lib/nannyorleans/current/"));
         var settings = await ExportAndApply();
 
         await InstallFromClone(Releases.New);

@@ -128,6 +128,21 @@ public sealed class ScriptKeyFilesTests : IDisposable
         Assert.True(keys.IsGood(keys.Sign(new("mine.sh", new('a', 64)), ScriptSigner.Custom)));
     }
 
+    [Fact]
+    public void A_node_that_has_pinned_the_servers_key_is_led_to_the_releases_and_not_back()
+    {
+        using var offline = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var before = ScriptKeyFiles.Read(Options, null);
+        ScriptKeyFiles.Rotate(Options);
+
+        using var keys = ScriptKeyFiles.Read(Options, Release(offline));
+
+        var said = KeyEndorsement.Read(keys.Sign(ScriptCatalogue.All[0].Reference, ScriptSigner.Catalogue).Endorsements);
+        Assert.Contains(Spki(offline), KeyEndorsement.From(before.CatalogueKey, said));
+        Assert.Equal([Spki(offline)], KeyEndorsement.From(Spki(offline), said));
+        Assert.True(keys.LacksReleaseSignature(before.Sign(ScriptCatalogue.All[0].Reference, ScriptSigner.Catalogue)));
+    }
+
     [Theory]
     [InlineData("missing")]
     [InlineData("of-another-key")]
