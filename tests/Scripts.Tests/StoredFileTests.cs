@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using NannyOrleans.Agent.HealthChecks;
 
 namespace NannyOrleans.Scripts.Tests;
 
@@ -16,6 +15,9 @@ public sealed class StoredFileTests(FamilyLab lab)
         """;
 
     private const string Harmless = "/tmp/a /app/cache/page /app/logs/today.txt /var/log/shop/out /app/shop.pid /data/order";
+
+    private static readonly string[] IsolationFacts =
+        ["observe.sh", "external-data.sh", "written-files.sh", "stored-files.sh", "observe-isolation.sh"];
 
     [Fact]
     public async Task A_project_that_has_stored_files_in_its_container_is_only_updated_on_request_and_keeps_them_in_an_archive()
@@ -60,7 +62,7 @@ public sealed class StoredFileTests(FamilyLab lab)
             lab-image shop:1 two "$start"
             """);
 
-        var facts = await container.Run(HealthScripts.ObserveIsolation()[2]);
+        var facts = await container.Run($"{string.Concat(IsolationFacts.Select(CatalogueScript.ReadPart))}observe_isolation");
         var item = FindItem(await Update(container), "podman:shop/systemd-shop");
 
         Assert.Equal(reason is not null, facts.Contains("@stored\tshop.service"));
