@@ -44,6 +44,7 @@ public sealed class FamilyLab : IAsyncLifetime
                 "podman" => "podman",
                 "apt" => "systemd",
                 "unattended" => "packages=cron,curl,needrestart,tzdata,unattended-upgrades", // the benchmark's base
+                "docker-unit" => "packages=busybox-static,docker-cli,docker.io",
                 "bind" => "packages=bind9,dpkg-repack",
                 "dnf" when UsesDnf5 => "family=dnf5",
                 _ => $"family={family}",
@@ -117,6 +118,8 @@ internal sealed class FamilyContainer(string family, string pct, int vmid)
 
     /// <summary>Runs a command in it; gives what it wrote.</summary>
     public Task<string> Run(string command) => Command.Succeed(pct, ["exec", $"{vmid}", "--", .. Clean, "sh", "-c", command]);
+
+    public Task Reboot() => Command.Succeed(pct, "reboot", $"{vmid}");
 
     /// <summary>Makes <c>gawk</c>, <c>mawk</c> or <c>busybox</c> the container's awk.</summary>
     public async Task InstallAwk(string name)
