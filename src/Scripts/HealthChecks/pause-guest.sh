@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2016,SC2046,SC2086,SC2154 # awk's own text; lists of names without blanks; observe.sh stands before this
+# shellcheck shell=sh disable=SC2013,SC2016,SC2046,SC2086,SC2154 # awk's text; lists of names without blanks; it follows observe.sh
 # Keeps an isolated guest's own programs from writing what a rollback would discard. The output has the format of observe.sh.
 #
 #   pause_jobs SECONDS SCRIPT    holds back cron, at and timers. After SECONDS, the guest runs SCRIPT by itself, which must call end_pause

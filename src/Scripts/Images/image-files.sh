@@ -32,11 +32,11 @@ leave_stored_files_alone() {
         printf '%s\t%s\n' "$group" "$objection" >>"$work/with-files"
     done 4<"$work/replaced-containers"
     [ -s "$work/with-files" ] || return 0
-    awk -F '\t' -v OFS='\t' -v warnings="$work/warnings" -v mode="$mode" '
+    awk -F '\t' -v OFS='\t' -v warnings="$work/warnings" -v mode="$mode" -v left_alone=files-outside-volumes '
         part == "reasons" { if (!($1 in reason)) reason[$1] = $2; next }
         { group = $1; sub(/^[a-z]*:/, "", group); sub(/\/.*/, "", group) }
         $2 == "newer" && $6 == "" && (group in reason) {
-            $6 = "files-outside-volumes"; $7 = reason[group]
+            $6 = left_alone; $7 = reason[group]
             if (mode == "apply" && !said[group]++) print group " is not updated. " $7 >>warnings
         }
         { print }' part=reasons "$work/with-files" part=items "$work/items" >"$work/rest" \

@@ -59,6 +59,8 @@ list_changed_paths_in_container() {
     while IFS= read -r volume; do
         (cd "/proc/$pid/root" && timeout 300 find ".$volume" -xdev -type f) || return 1
     done <"$work/anonymous" >"$work/in-volumes"
+
+    # shellcheck disable=SC2002 # a container that is between two starts has no such file
     cat "/proc/$pid/mountinfo" 2>/dev/null | awk '
         function find_mount(path) { do { if (path in is_point) return path } while (sub(/\/[^\/]*$/, "", path)); return "" }
         part == "mounts" { point = $5; gsub(/\\040/, " ", point); is_point[point] = 1; next }
