@@ -109,9 +109,7 @@ internal sealed class CaseGuest(Case planned, Guest guest, Site site)
         var log = await site.RunShell(guest, "cat /var/log/dpkg.log");
         var downgrade = $" upgrade {upgrade.Application.Name}:amd64 {upgrade.To} {upgrade.From}\n";
         var repairs = await product.RunCtl($"nannyctl revert {guest} --list");
-        var tables = await Command.Run(
-            "lxc-attach", "-P", Path.GetDirectoryName(site.Lab.GetFolder(guest))!, "-n", $"{guest.Vmid}", "--elevated-privileges",
-            "--namespaces", "NETWORK", "--", "/usr/sbin/nft", "list", "tables");
+        var tables = await Command.Run("nsenter", $"--net={await site.Lab.FindNetwork(guest)}", "/usr/sbin/nft", "list", "tables");
         return new(version.Trim(), oldSchema, await ReadSchema())
         {
             WasDowngraded = log.Contains(downgrade, StringComparison.Ordinal),

@@ -64,6 +64,13 @@ internal sealed class Lab(string folder, IReadOnlyList<Guest> guests) : IAsyncDi
         return [.. guests.Where(guest => rows.Any(row => row is [var vmid, "running", ..] && vmid == $"{guest.Vmid}"))];
     }
 
+    /// <summary>Gets the file with which <c>nsenter --net</c> joins a running guest's network.</summary>
+    public async Task<string> FindNetwork(Guest guest)
+    {
+        var pid = await Command.Run("/usr/bin/lxc-info", "-P", $"{folder}/lxc", "-n", $"{guest.Vmid}", "--pid", "--no-humanize");
+        return $"/proc/{pid.Trim()}/ns/net";
+    }
+
     /// <summary>Builds a command that runs as root in a guest, past Proxmox VE.</summary>
     public string[] BuildCommand(Guest guest, params string[] words) =>
     [
