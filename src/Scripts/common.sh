@@ -158,7 +158,14 @@ explain_error() {
         *) cause=$1 ;;
     esac
     cure
-    because="$2: $3.${cure:+ $cure}"
+    because="$2: $(quote_output "$3").${cure:+ $cure}"
+}
+
+# quote_output TEXT: prints what a command has said in curly quotes. It may contain a password, so notifications omit what is in those.
+quote_output() {
+    set -- "${1%.}" '' "$(printf '\342\200\235')"
+    while [ "${1#*"$3"}" != "$1" ]; do set -- "${1#*"$3"}" "$2${1%%"$3"*}\"" "$3"; done
+    printf '\342\200\234%s%s' "$2$1" "$3"
 }
 
 # Reads the database before anything is done to it. One without any package is lost, and no system without updates.
@@ -518,6 +525,7 @@ explain() {
         LC_ALL=C awk "$explain_functions" "$work/log")
     cause=${because%% *}
     because=${because#* }
+    [ -z "$because" ] || because=$(quote_output "$because").
     [ "$cause" != - ] || cause=$1
     cure
     because=$because${cure:+ $cure}
@@ -616,7 +624,7 @@ explain_functions='
             if (!is_taken[i] || is_repeated(i)) continue
             text = text (text == "" ? "" : is_indented[i] || text ~ /[.:;,!?]$/ ? " " : "; ") line[i]
         }
-        print code " " text (text == "" || text ~ /[.!?]$/ ? "" : ".")
+        print code " " text
     }
 '
 

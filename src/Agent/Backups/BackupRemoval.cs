@@ -88,7 +88,7 @@ internal sealed class BackupRemoval(PveGuest guest, string volume)
             node.Backups.Change(entry, stored => stored with { IsBeingRemoved = false });
         }
 
-        throw new StepException(PlainText.Of(end.Problem ?? end.Error, 400));
+        throw new StepException(end.Problem is { } problem ? PlainText.Of(problem, 400) : QuotedOutput.Of(end.Error));
     }
 
     private async Task<bool> IsOurs(Archive listed)

@@ -73,8 +73,9 @@ internal sealed class SnapshotRemoval(PveGuest guest, string snapshot)
     // A task's warnings come on standard output.
     private static string[] Lines(ProgramEnd end) => $"{end.Output}\n{end.Error}".Split('\n', StringSplitOptions.TrimEntries);
 
-    private static string? Failure(ProgramEnd end) =>
-        Array.Find(Lines(end), line => Says(line, WordsForFailure) && !Says(line, WordsWithoutReason) && !SaysMissing(line));
+    private static string? Failure(ProgramEnd end) => Lines(end)
+        .Where(line => Says(line, WordsForFailure) && !Says(line, WordsWithoutReason) && !SaysMissing(line))
+        .Select(line => QuotedOutput.Of(line)).FirstOrDefault();
 
     private static bool SaysMissing(string line) => Says(line, WordsForMissing);
 

@@ -16,7 +16,7 @@ internal static class CommandWords
         }
 
         var text = string.Join("; ", Cause(Lines(output)).Concat(words));
-        return PlainText.Of(WithoutSshOptions(text), Longest);
+        return QuotedOutput.Of(WithoutSshOptions(text), Longest);
     }
 
     /// <summary>The last lines that are not blank.</summary>

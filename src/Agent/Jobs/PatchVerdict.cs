@@ -28,9 +28,7 @@ internal static class PatchVerdict
         var last = LastLines(stderr.Replace(SettlingMarker, string.Empty, StringComparison.Ordinal), Said);
         last.RemoveRange(0, last.LastIndexOf(Marker) + 1);
         last.RemoveAll(line => line.StartsWith(StepReporter.Marker, StringComparison.Ordinal));
-
-        // An application's update command may print a password, and this text ends up in notifications.
-        var words = last is [] || job.Applications is not null ? null : PlainText.Of(string.Join("; ", last), Longest);
+        var words = last is [] ? null : QuotedOutput.Of(string.Join("; ", last), Longest);
         return exitCode switch
         {
             0 => null,
@@ -64,15 +62,17 @@ internal static class PatchVerdict
             return new(JobCode.NotOnNode, $"container {gone} is not on this host");
         }
 
-        var reason = lines is [] ? string.Create(CultureInfo.InvariantCulture, $"exit code {exitCode}, no message") : string.Join("; ", lines);
+        var reason = lines is []
+            ? string.Create(CultureInfo.InvariantCulture, $"exit code {exitCode}, no message")
+            : QuotedOutput.Of(string.Join("; ", lines), Longest);
         if (job is PatchGuest && exitCode is 127 && lines.Any(line => line.Contains("Failed to exec \"", StringComparison.Ordinal)))
         {
-            return new(JobCode.NoShell, $"could not start in the container: {PlainText.Of(reason, Longest)}");
+            return new(JobCode.NoShell, $"could not start in the container: {reason}");
         }
 
         return new(
             lines is [DetachedRun.Changed] ? JobCode.ScriptRefused : JobCode.NotStarted,
-            $"could not start {(job is PatchVm ? "in the VM" : job.Target is null ? "on this machine" : "in the container")}: {PlainText.Of(reason, Longest)}");
+            $"could not start {(job is PatchVm ? "in the VM" : job.Target is null ? "on this machine" : "in the container")}: {reason}");
     }
 
     // Line by line in place: cut into strings, a quarter of a megabyte of short lines takes ten times as much.

@@ -77,9 +77,11 @@ internal sealed class KernelRemoval(Func<string[], Task<ProgramEnd>> run)
         return (await ListInstalled()).Any(package => releases.Contains(package.Release)) ? DescribeFailure(end) : null;
     }
 
-    private static string DescribeFailure(ProgramEnd end) =>
-        PlainText.Of(end.Error.Split('\n').FirstOrDefault(line => line.StartsWith("E: ", StringComparison.Ordinal))
-            ?? end.Problem ?? "it is still installed", 400).TrimEnd('.');
+    private static string DescribeFailure(ProgramEnd end)
+    {
+        var ofApt = end.Error.Split('\n').FirstOrDefault(line => line.StartsWith("E: ", StringComparison.Ordinal));
+        return ofApt is null ? PlainText.Of(end.Problem ?? "it is still installed", 400).TrimEnd('.') : QuotedOutput.Of(ofApt);
+    }
 
     private async Task<List<KernelPackage>> ListAvailable(KernelPackage[] installed)
     {

@@ -135,7 +135,8 @@ internal sealed class Programs(Host host)
         }
 
         var reason = string.Join("; ", error.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Take(3));
-        return new(code, output, error, string.Create(CultureInfo.InvariantCulture, $"{shown}: exit code {code}: {PlainText.Of(reason)}"));
+        var problem = string.Create(CultureInfo.InvariantCulture, $"{shown}: exit code {code}");
+        return new(code, output, error, reason is "" ? problem : $"{problem}: {QuotedOutput.Of(reason)}");
     }
 
     private static readonly TimeSpan UnitLimit = TimeSpan.FromSeconds(10);

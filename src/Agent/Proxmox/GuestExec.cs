@@ -87,7 +87,7 @@ internal static class GuestExec
         _ when Says(error, "/qemu-server/") && Says(error, ".conf' does not exist") => new(JobCode.NotOnNode, "the VM is not on this host"),
         _ when Says(error, "is not running") => new(JobCode.VmNotRunning, "the VM is not running"),
         _ when error.Trim() is { Length: > 0 } text => new(JobCode.CommandFailed,
-            $"no command could be run in the VM: {PlainText.Of(text)}"),
+            $"no command could be run in the VM: {QuotedOutput.Of(text)}"),
         _ => new(JobCode.CommandFailed, "no command could be run in the VM, and qm did not say why"),
     };
 

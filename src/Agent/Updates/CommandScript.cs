@@ -133,8 +133,7 @@ internal static class CommandScript
         }
         """;
 
-    /// <summary>The exit code after the time limit.</summary>
-    public const string Late = "124";
+    private const string Late = "124";
 
     /// <summary>Writes the script.</summary>
     /// <param name="command">The command.</param>

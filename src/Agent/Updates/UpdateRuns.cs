@@ -146,12 +146,6 @@ internal sealed class UpdateRuns(
         }
 
         var problem = end.Outcome is JobOutcome.Interrupted ? "it was interrupted, and its end is unknown" : end.Detail;
-        if (end.Code is JobCode.ScriptFailed or JobCode.Killed)
-        {
-            // The detail quotes the command's output, which may contain a password and must stay out of notifications.
-            problem = $"{end.ExitCode}" is CommandScript.Late ? "it did not end within its time limit" : $"exit code {end.ExitCode}";
-        }
-
         return new(when, Succeeded: false)
         {
             ExitCode = end.ExitCode,

@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Alerts;
 
@@ -143,6 +144,8 @@ public sealed record Alert(string Kind, AlertLevel Severity, string Key, string 
         { Code: JobCode.RolledBack } => "Find the cause. Then install the update again.",
         { Code: { } code } => FailureAdvice.Of(code).Cure,
     };
+
+    internal Alert WithoutOutput() => this with { Text = QuotedOutput.Omit(Text), Cause = Cause is null ? null : QuotedOutput.Omit(Cause) };
 
     /// <summary>Makes the text its cause, and puts the cluster's name in front unless that is null.</summary>
     internal Alert AddClusterName(string? name) => this with

@@ -5,6 +5,7 @@ using NannyOrleans.Domain.Clusters;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Notifications;
 
@@ -110,6 +111,15 @@ public sealed record Message(
         var title = Of(Id, [.. Alerts.Where(alert => alert.Kind == worst.Kind)]).Title;
         return this with { Title = title, Severity = worst.Severity };
     }
+
+    /// <summary>The message as it may leave the server: without <see cref="QuotedOutput">any command's output</see>.</summary>
+    public Message WithoutOutput() => this with
+    {
+        Title = QuotedOutput.Omit(Title),
+        Lines = [.. Lines.Select(QuotedOutput.Omit)],
+        Alerts = [.. Alerts.Select(alert => alert.WithoutOutput())],
+        Report = Report?.WithoutOutput(),
+    };
 
     /// <summary>The message without what its <see cref="Form"/> leaves out.</summary>
     public Message InItsForm()

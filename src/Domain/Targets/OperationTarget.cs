@@ -102,7 +102,7 @@ public sealed partial record OperationTarget(
     public static string? RepositoryIn(string message) =>
         Address().Match(message) is { Success: true, Length: <= 400 } found ? found.Value : null;
 
-    [GeneratedRegex("""\b(https?|ftp|file):/[^\s'"<>()\[\]]+""")]
+    [GeneratedRegex("""\b(https?|ftp|file):/[^\s'"”<>()\[\]]+""")]
     private static partial Regex Address();
 
     /// <summary>The id of these checks.</summary>

@@ -279,6 +279,7 @@ internal sealed partial class DeliveryGrain(
 
     private async Task<SendResult> Send(StoredTarget target, Message message)
     {
+        message = message.WithoutOutput();
         var zone = await ReadZone();
         if (target.Shown.Kind is "proxmox")
         {

@@ -17,7 +17,7 @@ public sealed record CommandRun(CommandMoment When, bool Succeeded)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? ExitCode { get; init; }
 
-    /// <summary>Why it did not succeed; null when it did. What it printed is only in the output of the task.</summary>
+    /// <summary>Why it did not succeed, with its last lines; null when it did.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Problem { get; init; }
 

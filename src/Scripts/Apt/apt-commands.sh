@@ -204,7 +204,8 @@ simulate() {
             counted = 1
             for (i = 2; i <= NF; i++) if ($i ~ /^(upgraded|newly|reinstalled|downgraded),?$/) found -= $(i - 1)
         }
-        END { exit bad || !counted || found < 0 }' "$work/log" || fail apt-failed "The plan of apt-get cannot be read: $(grep '^Inst ' "$work/log" | head -n 1)"
+        END { exit bad || !counted || found < 0 }' "$work/log" \
+        || fail apt-failed "The plan of apt-get cannot be read: $(quote_output "$(grep '^Inst ' "$work/log" | head -n 1)")."
 }
 
 # apt-get with the exclusions, and with answers to everything dpkg may ask: a changed configuration file stays.

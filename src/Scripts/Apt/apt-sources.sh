@@ -14,7 +14,8 @@ refresh_lists() {
         wait_for_lock
     done
     # First, whatever else has failed: the cure for another repository that has changed would accept a later release, too.
-    judge_sources || [ -z "$fetched" ] || fail apt-failed "apt-get cannot list its sources: $(head -n 3 "$work/targets-log")"
+    judge_sources || [ -z "$fetched" ] \
+        || fail apt-failed "apt-get cannot list its sources: $(quote_output "$(head -n 3 "$work/targets-log")")."
     refuse_later_releases
     [ -n "$fetched" ] || subscription_alone_is_missing || fail_because apt-failed
     while IFS='	' read -r finding code message; do

@@ -151,7 +151,8 @@ apk_list='
 settle_database() {
     installed >"$work/before" || {
         fail_if_killed
-        fail database-damaged "apk cannot read its database: $(head -n 1 "$work/log"). Restore it from a backup; apk cannot repair it."
+        because=$(quote_output "$(head -n 1 "$work/log")")
+        fail database-damaged "apk cannot read its database: $because. Restore it from a backup; apk cannot repair it."
     }
     broken=$(awk -F '\t' '$4 == "broken" { print $1 }' "$work/before" | tr '\n' ' ')
     [ -n "$broken" ] || return 0

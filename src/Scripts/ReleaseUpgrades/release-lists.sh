@@ -100,7 +100,7 @@ describe_sources() {
     apt-get -c "$work/apt.conf" indextargets --no-release-info -o "Dir::State::lists=$work/no-lists/" -o Dir::State::status=/dev/null \
         -o Dir::Cache::pkgcache= --format '$(FILENAME)	$(METAKEY)	$(SITE)	$(RELEASE)	$(SOURCESENTRY)	$(CREATED_BY)' \
         >"$work/targets" 2>"$work/targets-log" 3>&- \
-        || fail apt-failed "apt cannot read its sources: $(head -n 3 "$work/targets-log" | sed "s|$view||")"
+        || fail apt-failed "apt cannot read its sources: $(quote_output "$(head -n 3 "$work/targets-log" | sed "s|$view||")")."
     LC_ALL=C awk -F '\t' -v OFS='\t' -v lists="$lists" -v view="$view" "$suite_functions$source_describer" "$work/targets" \
         >"$work/sources" 2>"$errors" || fail_to_write 'the list of sources'
 }

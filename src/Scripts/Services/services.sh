@@ -455,14 +455,14 @@ warn_of_services_left() {
 # limited COMMAND...: runs it with a time limit and its output in the file said. What it starts neither holds our output nor hears us.
 limited() { setsid timeout "$restart_timeout" "$@" >"$notes.said" 2>&1 3>&- 4<&-; }
 
-# Prints the last lines of the file said as one, without what systemd says of every start.
+# Quotes the last lines of the file said as one, without what systemd says of every start.
 last_words() {
-    LC_ALL=C awk '
+    quote_output "$(LC_ALL=C awk '
         { gsub(/\033\[[0-9;]*[A-Za-z]/, ""); gsub(/[\001-\037\177]+/, " "); sub(/^[ *]+/, ""); sub(/[ .]+$/, "") }
         $0 == "" || /^(Start(ing|ed)|Stopp(ing|ed)|Failed to start|See "|Job for) / { next }
         /^[^ ]+[.]service: (Deactivated|Succeeded|Consumed|Scheduled|Failed with|Start request)/ { next }
         !said[$0]++ { line[++count] = substr($0, 1, 200) }
-        END { for (i = count > 3 ? count - 2 : 1; i <= count; i++) printf "%s%s", line[i], i < count ? "; " : "" }' "$notes.said"
+        END { for (i = count > 3 ? count - 2 : 1; i <= count; i++) printf "%s%s", line[i], i < count ? "; " : "" }' "$notes.said")"
 }
 
 # fail_service MESSAGE [broken]: the message is one line that begins with the name. "broken" when all speaks for the update as the cause.
@@ -657,7 +657,7 @@ choose_unit() {
         verdict='This update is not the cause.'
         if was_listed checked; then blame=broken verdict='The same check passed before this update.'; fi
         [ -e "$notes.checked" ] || verdict='Nothing was installed.'
-        fail_service "$service would not start again, so it was not stopped and still uses outdated libraries. \"$check\" says: $(last_words). \
+        fail_service "$service would not start again, so it was not stopped and still uses outdated libraries. \"$check\" fails: $(last_words). \
 $verdict Correct that, and restart it." "$blame"
         return
     fi

@@ -31,14 +31,6 @@ public sealed class PatchVerdictTests
         PatchVerdict.Of(RunningAgent.Job(new("apt-update.sh", new('a', 64)), timeoutSeconds: 60), code, TimeSpan.FromSeconds(seconds), stderr));
 
     [Fact]
-    public void An_update_of_applications_that_dies_does_not_quote_what_its_command_printed()
-    {
-        var job = RunningAgent.Job(new("application-update.sh", new('a', 64)), timeoutSeconds: 60) with { Applications = [] };
-
-        Assert.Equal("exit code 1", PatchVerdict.Of(job, 1, TimeSpan.Zero, Started + "postgres://billing:secret@localhost\n")!.Text);
-    }
-
-    [Fact]
     public void What_did_not_start_in_a_VM_says_so()
     {
         var like = RunningAgent.Job(new("apt-update.sh", new('a', 64)));

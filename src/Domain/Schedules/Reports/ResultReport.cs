@@ -3,6 +3,7 @@ using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -205,6 +206,11 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
 
         var page = run.Schedule.Campaign is null ? $"/operations/{target.Work}" : $"/campaigns/{target.Via.Cluster}/{target.Work}";
         var cause = FailureAdvice.WithoutScriptCure(target.Reason?.Message ?? string.Empty);
+        if (QuotedOutput.Begins(cause))
+        {
+            cause = $"It {FailureAdvice.Of(target.Reason!.Code).Cause}: {cause}";
+        }
+
         return ReportLines.Create(ReportTopic.Failed, [target.Name], cause) with
         {
             AgentId = target.Id,

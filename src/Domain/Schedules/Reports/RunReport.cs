@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Schedules;
 
@@ -11,6 +12,12 @@ public sealed record RunReport(string Title, DateTimeOffset Start, string Page, 
 {
     /// <summary>True when something is down or has failed.</summary>
     public bool NeedsAttention => Lines.Any(line => line.Topic is ReportTopic.Down or ReportTopic.Failed);
+
+    internal RunReport WithoutOutput() => this with
+    {
+        Title = QuotedOutput.Omit(Title),
+        Lines = [.. Lines.Select(line => line with { Text = QuotedOutput.Omit(line.Text) })],
+    };
 }
 
 /// <summary>What happens, or has happened, to some machines.</summary>
