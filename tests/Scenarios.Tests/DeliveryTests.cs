@@ -1,13 +1,37 @@
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Grains.Alerts;
 using NannyOrleans.Protocol.Jobs;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Scenarios.Tests;
 
 public sealed class DeliveryTests
 {
     private static readonly string[] Kinds = ["mail", "webhook"];
+
+    [Fact]
+    public async Task No_notification_quotes_a_commands_output_though_the_alert_does()
+    {
+        await using var fleet = await InProcessFleet.Start();
+        fleet.Watches = true;
+        await fleet.Grains.Alerting().PutTarget("hook", new() { Kind = "webhook" });
+        await fleet.Grains.Alerting().PutRule("problems", new() { Kinds = ["patch-failed"], WaitSeconds = 0 });
+        await fleet.AddCluster(1, Guest("web"));
+        var detail = $"exit code 1: {QuotedOutput.Of("postgres://billing:S3cret@localhost")}";
+        fleet.OtherSources = (_, job) => job is PatchJob { Mode: PatchMode.Apply }
+            ? Task.FromResult(new JobReport(job.Id, JobOutcome.Failed, detail) { Code = JobCode.ScriptFailed })
+            : null;
+
+        await fleet.Batch(PatchMode.Apply);
+
+        Assert.Contains("S3cret", (await fleet.OpenAlerts("patch-failed"))[0].Text);
+        await fleet.Until(() => Task.FromResult(fleet.Inbox.Received.Count), count => count > 0, "the notification");
+        var message = fleet.Inbox.Received.First().Message;
+        Assert.EndsWith("exit code 1", message.Lines[0]);
+        Assert.DoesNotContain("S3cret", JsonSerializer.Serialize(message));
+    }
 
     // No target can confirm to a server that dies while it sends: then the message under way comes again, with its id.
     [Theory]

@@ -1,10 +1,12 @@
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Grains.Compliance;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Grains.Requests;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
@@ -59,27 +61,29 @@ public sealed class OwnerRollbackTests : IAsyncLifetime
     [Fact]
     public async Task A_rollback_that_was_confirmed_earlier_is_refused()
     {
-        await RunNight();
-        var snapshot = new RestorePoint(RestorePoint.NameFor(fleet.Done.Last(work => work.Installed.Count > 0).Job.Id), fleet.Now);
-        Host.Guests = [Host.Guests[0] with { Snapshots = [snapshot] }];
-        await fleet.Agents[0].Connect();
-        var shown = await fleet.Until(
-            async () => await fleet.Grains.RollbackOptions(await fleet.Machine("web")), options => options.Length is 1, "the snapshot");
-        Assert.Null(await Confirm());
+        var shown = await ShowRollback();
 
         await fleet.Pass(TimeSpan.FromSeconds(1));
         Host.RollBack();
         await fleet.Batch(PatchMode.DryRun);
 
-        Assert.Equal("guest-changed", await Confirm());
+        Assert.Equal("guest-changed", await Confirm(shown, shown.Changes.Last));
+    }
 
-        async Task<string?> Confirm()
-        {
-            var web = await fleet.Machine("web");
-            var rollback = await fleet.Grains.PrepareRollback(
-                fleet.NewId(), web, snapshot.Name, "admin", fleet.Now, lastChange: shown[0].Changes.Last);
-            return rollback.Refusal?.Code;
-        }
+    [Fact]
+    public async Task After_a_rollback_in_Proxmox_it_is_refused_without_a_check_until_it_is_confirmed_again()
+    {
+        var shown = await ShowRollback();
+
+        await fleet.Pass(TimeSpan.FromSeconds(2));
+        GuestTask[] rollbacks = [new(Host.Guests[0].Vmid, "vzrollback", "root@pam", fleet.Now)];
+        Host.Says = report => report with { Host = report.Host! with { Rollbacks = rollbacks } };
+        await fleet.Agents[0].Connect();
+        var shownAgain = await fleet.Until(ListOptions, options => options[0].Changes.Last != shown.Changes.Last, "the rollback");
+
+        Assert.Equal("already-undone", await Confirm(shown, shown.Changes.Last));
+        Assert.Equal("already-undone", await Confirm(shown, lastChange: null));
+        Assert.Null(await Confirm(shown, shownAgain[0].Changes.Last));
     }
 
     [Fact]
@@ -160,6 +164,26 @@ public sealed class OwnerRollbackTests : IAsyncLifetime
         Assert.Equal(["curl"], await RunNight());
         Assert.Equal(Host.Guests[0].Vmid, Assert.Single(await Holds.All()).Target.Vmid);
         Assert.Empty(await RunNight());
+    }
+
+    private async Task<RollbackOption> ShowRollback()
+    {
+        await RunNight();
+        var snapshot = new RestorePoint(RestorePoint.NameFor(fleet.Done.Last(work => work.Installed.Count > 0).Job.Id), fleet.Now);
+        Host.Guests = [Host.Guests[0] with { Snapshots = [snapshot] }];
+        await fleet.Agents[0].Connect();
+        var shown = (await fleet.Until(ListOptions, options => options.Length is 1, "the snapshot"))[0];
+        Assert.Null(await Confirm(shown, shown.Changes.Last));
+        return shown;
+    }
+
+    private async Task<RollbackOption[]> ListOptions() => await fleet.Grains.RollbackOptions(await fleet.Machine("web"));
+
+    private async Task<string?> Confirm(RollbackOption shown, string? lastChange)
+    {
+        var web = await fleet.Machine("web");
+        var rollback = await fleet.Grains.PrepareRollback(fleet.NewId(), web, shown.Point.Name, "admin", fleet.Now, lastChange: lastChange);
+        return rollback.Refusal?.Code;
     }
 
     private async Task<string[]> RunNight()

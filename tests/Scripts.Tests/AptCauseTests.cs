@@ -1,3 +1,5 @@
+using NannyOrleans.Readers;
+
 namespace NannyOrleans.Scripts.Tests;
 
 /// <summary>A failure's code names its cause, and its message has what apt or dpkg said of it, wherever that stands, with what a person can do.</summary>
@@ -69,6 +71,19 @@ public sealed class AptCauseTests
 
         machine.Write("/run/repaired", "");
         (await machine.Patch()).Succeeded();
+    }
+
+    [Fact]
+    public async Task What_a_packages_script_has_printed_is_quoted_so_that_notifications_omit_it()
+    {
+        await using var machine = await OneUpdate();
+        machine.Write("/root/said", "cannot open “billing” at postgres://billing:S3cret@localhost\n");
+        await machine.Publish(new Package("lab-web", "3.0") { PostInstall = "cat /root/said; exit 1" });
+
+        var failed = (await machine.Patch()).Failed("hook-failed");
+
+        Says("S3cret", failed);
+        Assert.Equal("Fix the error that the script reports; the next update runs it again.", QuotedOutput.Omit(failed.Error!.Message));
     }
 
     [Fact] // As systemd says it, with half a page below the reason.

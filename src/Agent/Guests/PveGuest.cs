@@ -56,6 +56,10 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
         return stops.FirstOrDefault(task => task.At.AddSeconds(1) >= since)?.User;
     }
 
+    /// <summary>Who has rolled the guest back through Proxmox VE after a time; null when nobody has.</summary>
+    public string? RolledBackBy(DateTimeOffset after) =>
+        RunningTasks.Rollbacks(Tasks()).FirstOrDefault(task => task.Vmid == Vmid && task.At > after)?.User;
+
     /// <summary>When Proxmox VE last began to start or reboot this container, to the second; null if it has no such recent task.</summary>
     public DateTimeOffset? FindLastStart() => RunningTasks.Recent(Tasks())
         .Where(task => task.Vmid == Vmid && task.Type is "vzstart" or "vzreboot").Max(task => (DateTimeOffset?)task.At);

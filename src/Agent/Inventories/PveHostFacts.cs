@@ -39,9 +39,11 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
         var (updates, unasked) = await pending.Read(node, listsAt, cancellationToken);
         var space = await disks.Measure([host.At("/"), host.At("/boot")], problems, cancellationToken);
         seen = backupServer.AddToHost(seen with { RunningTasks = Tasks(problems) }, problems);
+        var active = texts.Read(ActiveTasks, []) ?? string.Empty;
         return seen with
         {
-            GuestTasks = RunningTasks.Recent(texts.Read(ActiveTasks, []) ?? string.Empty)
+            Rollbacks = RunningTasks.Rollbacks(active).Take(MostTasks).ToArray() is [_, ..] rollbacks ? rollbacks : null,
+            GuestTasks = RunningTasks.Recent(active)
                 .Where(task => task.Type is "vzcreate" or "qmcreate" or "vzrestore" or "qmrestore" or "vzdestroy" or "qmdestroy")
                 .Take(MostTasks).ToArray() is [_, ..] recent ? recent : null,
             Interfaces = facts.ListInterfaces(),

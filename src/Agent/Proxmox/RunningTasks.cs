@@ -78,6 +78,12 @@ internal static class RunningTasks
             ? new GuestTask(vmid, PlainText.Of(type, 40), PlainText.Of(user, 100), DateTimeOffset.FromUnixTimeSeconds(seconds))
             : null).OfType<GuestTask>();
 
+    /// <summary>Those that have rolled a guest back to a snapshot, newest first.</summary>
+    public static IEnumerable<GuestTask> Rollbacks(string active) => active.Split('\n')
+        .Where(line => line.Split(' ') is [_, _, _, "OK" or "WARNINGS:", ..])
+        .SelectMany(Recent)
+        .Where(task => task.Type is "vzrollback" or "qmrollback");
+
     /// <summary>Whether a stop of all guests has begun since a time, as at the host's shutdown.</summary>
     public static bool HasStoppedAll(Host host, DateTimeOffset since) =>
         (HaFiles.Text(host, "/var/log/pve/tasks/active") ?? string.Empty).Split('\n').Any(line =>

@@ -303,6 +303,17 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 return;
             }
 
+            if (job is RollBackGuest { ConfirmedUntil: { } confirmed })
+            {
+                // Only before the first effect, because this job's own rollback is such a task too.
+                var user = await steps.Once("rolled-back-by", () => Task.FromResult(guest.RolledBackBy(confirmed) ?? string.Empty));
+                if (user is not "")
+                {
+                    entry.Fail(new(JobCode.GuestChanged, $"{user} has rolled it back in Proxmox VE meanwhile."));
+                    return;
+                }
+            }
+
             if (job is RollBackGuest back)
             {
                 var owed = new OwedCommand(back.Owed, runs);

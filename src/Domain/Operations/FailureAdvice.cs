@@ -368,6 +368,8 @@ public sealed partial record FailureAdvice(string Cause, string Cure, FailureHel
         {
             Note = "The message says what state the guest is in. After a partial rollback, it has the commands that finish it.",
         },
+        ["guest-changed"] = new("was not rolled back, because it had changed since the confirmation",
+            "Nothing was changed. If you still want the rollback, start it again.", FailureHelp.CheckAgain),
         ["wrong-kernel"] = new(
             "does not run the newest or pinned kernel", "Check its boot loader's configuration: proxmox-boot-tool status."),
         ["shutdown-failed"] = new(

@@ -2,30 +2,24 @@ using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Guests;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Protections;
 
 /// <summary>The changes to what is installed in a guest. A confirmed rollback only holds until the next one.</summary>
 /// <param name="tasks">The guest's updates, reverts and rollbacks.</param>
-/// <param name="holds">Its holds, which are the only record of an update that its owner has undone with another tool.</param>
-public sealed class GuestChanges(IEnumerable<OperationRecord> tasks, IEnumerable<ExceptionRecord> holds)
+/// <param name="holds">Its holds, which record an update that its owner has undone with any other tool.</param>
+/// <param name="rolledBackAt">The newest rollback in its node's list of tasks; null for none.</param>
+public sealed class GuestChanges(IEnumerable<OperationRecord> tasks, IEnumerable<ExceptionRecord> holds, DateTimeOffset? rolledBackAt)
 {
     private readonly OperationRecord[] changes = [.. tasks.Where(HasChanged).OrderByDescending(EndOf)];
     private readonly ExceptionRecord? newestUndo = holds.Where(hold => hold.Cause is HoldCause.RolledBack).MaxBy(hold => hold.CreatedAt);
 
     /// <summary>Identifies the newest change; null when none is known.</summary>
-    public string? Last
-    {
-        get
-        {
-            if (changes is not [var task, ..])
-            {
-                return null;
-            }
+    public string? Last => FindNewest()?.Id;
 
-            return newestUndo?.CreatedAt > EndOf(task) ? newestUndo.Id.Value : task.Id.Value;
-        }
-    }
+    /// <summary>The time of that change.</summary>
+    public DateTimeOffset? LastAt => FindNewest()?.At;
 
     /// <summary>Says why a rollback must not run on the strength of its request; null when it may.</summary>
     /// <param name="option">The restore point.</param>
@@ -49,7 +43,7 @@ public sealed class GuestChanges(IEnumerable<OperationRecord> tasks, IEnumerable
             return null;
         }
 
-        return new("guest-changed", "The guest has changed since this rollback was shown. If you still want it, start it again.");
+        return new(JobCode.GuestChanged, "The guest has changed since this rollback was shown. If you still want it, start it again.");
     }
 
     /// <summary>True when a user has rolled an update back. History has that a moment before the ledger does.</summary>
@@ -69,8 +63,25 @@ public sealed class GuestChanges(IEnumerable<OperationRecord> tasks, IEnumerable
         return HistoryTasks.ListNames(task).Any() || task.Evidence?.RolledBack is true;
     }
 
+    private Change? FindNewest()
+    {
+        Change?[] known =
+        [
+            changes is [var task, ..] ? new(task.Id.Value, EndOf(task)) : null,
+            changes is [] || newestUndo is null ? null : new(newestUndo.Id.Value, newestUndo.CreatedAt),
+            rolledBackAt is { } at ? new($"rollback-{at.ToUnixTimeSeconds()}", at) : null,
+        ];
+        return known.OfType<Change>().MaxBy(change => change.At);
+    }
+
     private bool IsUndone(RollbackOption option, MachineUpdates ledger)
     {
+        // Our own rollbacks are in the node's list too, but begin before their task ends.
+        if (rolledBackAt > (changes is [var newest, ..] ? EndOf(newest) : option.Point.At))
+        {
+            return true;
+        }
+
         if (option.Update is not { } update)
         {
             return changes.FirstOrDefault() is { Work: WorkKind.Rollback } last && last.CreatedAt >= option.Point.At;
@@ -78,4 +89,6 @@ public sealed class GuestChanges(IEnumerable<OperationRecord> tasks, IEnumerable
 
         return new UndoChoices(update, ledger).IsUndone || HasRolledBack(update.Id);
     }
+
+    private sealed record Change(string Id, DateTimeOffset At);
 }

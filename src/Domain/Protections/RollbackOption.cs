@@ -37,7 +37,7 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
     public IReadOnlyList<ProbeResult> MustPass { get; init; } = [];
 
     /// <summary>The guest's changes at the time when it was listed.</summary>
-    public GuestChanges Changes { get; init; } = new([], []);
+    public GuestChanges Changes { get; init; } = new([], [], null);
 
     /// <summary>Marks the points of a guest by its ledger. Only the last good one is the default of a guest that is worse.</summary>
     /// <param name="options">Its points, newest first.</param>
@@ -191,6 +191,7 @@ public sealed record RollbackOption(RestorePoint Point, OperationRecord? Update,
             Protection = order,
             StartBy = now + StartWithin,
             Update = Update?.Id,
+            ConfirmedUntil = Changes.LastAt ?? Point.At,
             MoveBackupJobs = moveBackupJobs && isRestore,
         };
         var entry = OperationTarget.Of(target).Value!.Protect(job, now);

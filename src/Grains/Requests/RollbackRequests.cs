@@ -47,7 +47,8 @@ public static class RollbackRequests
         var reverts = (inside.Id == target.Id ? steps : await grains.ListSteps(inside)).Where(step => step.Work is WorkKind.Revert);
         var machine = ExceptionTarget.Of(inside.Cluster, inside.Guest?.Vmid, inside.Node.Name);
         var holds = (await grains.GetHolds().All()).Where(hold => hold.Target == machine);
-        var changes = new GuestChanges([.. updates.Operations, .. rollbacks.Operations, .. reverts], holds);
+        var rolledBackAt = target.Node.Host?.Rollbacks?.FirstOrDefault(task => task.Vmid == target.Guest.Vmid)?.At;
+        var changes = new GuestChanges([.. updates.Operations, .. rollbacks.Operations, .. reverts], holds, rolledBackAt);
         return [.. RollbackOption.Marked(options, ledger, cause).Select(option => option with { Changes = changes })];
     }
 

@@ -131,6 +131,10 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<GuestTask>? GuestTasks { get; init; }
 
+    /// <summary>The recent tasks that rolled a guest back to a snapshot, newest first; null when there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<GuestTask>? Rollbacks { get; init; }
+
     /// <summary>What a person must know about snapshots and backups on this host; null when there is nothing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ProtectionNote>? ProtectionNotes { get; init; }
@@ -187,7 +191,7 @@ public sealed record HostSeen
     public DrainSeen? Drain { get; init; }
 
     internal bool HasGaps() => (GuestTasks?.Any(one => one is null) ?? false) || OldCode?.HasGaps() is true || Drain?.HasGaps() is true
-        || (Interfaces?.Any(name => name is null) ?? false) || Boot?.HasGaps() is true
+        || (Rollbacks?.Any(one => one is null) ?? false) || (Interfaces?.Any(name => name is null) ?? false) || Boot?.HasGaps() is true
         || (ZfsPools?.Values.Any(state => state is null) ?? false)
         || OldCephDaemons?.Count > OldCode.MaxNames || OldCephDaemons?.All(CephDaemon.IsName) is false
         || (RepositoryGaps?.Any(gap => gap is not { Code: not null, Message: not null }) ?? false)

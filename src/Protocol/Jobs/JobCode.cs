@@ -156,6 +156,9 @@ public static class JobCode
     /// <summary>A rollback or restore that was asked for could not be done.</summary>
     public const string RollbackFailed = "rollback-failed";
 
+    /// <summary>The guest has changed since its rollback was confirmed, so nothing was rolled back.</summary>
+    public const string GuestChanged = "guest-changed";
+
     /// <summary>Something stands in the way of a release upgrade, so nothing was changed.</summary>
     public const string UpgradeBlocked = "upgrade-blocked";
 

@@ -80,6 +80,13 @@ public sealed record RollBackGuest(JobId Id, int TimeoutSeconds, Vmid Vmid, stri
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool MoveBackupJobs { get; init; }
+
+    /// <summary>
+    /// The time of the guest's newest change that the user has confirmed. After a later rollback in Proxmox VE, the job is refused. Null
+    /// for an automatic rollback.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ConfirmedUntil { get; init; }
 }
 
 /// <summary>Removes snapshots or backups, if they are ours and nothing needs them. One that is gone already counts as removed.</summary>

@@ -83,6 +83,28 @@ public sealed class GuestRollbackTests : IDisposable
 
     // As the host of a VM with its own agent gets it.
     [Theory]
+    [InlineData("vzrollback:100", 5, "OK", JobCode.GuestChanged)]
+    [InlineData("vzrollback:100", 5, "WARNINGS: 1", JobCode.GuestChanged)]
+    [InlineData("vzrollback:100", 5, "CT is locked (backup)", null)]
+    [InlineData("vzrollback:100", -5, "OK", null)]
+    [InlineData("vzrollback:101", 5, "OK", null)]
+    [InlineData("vzsnapshot:100", 5, "OK", null)]
+    public async Task A_job_is_refused_if_Proxmox_has_rolled_the_guest_back_since_its_confirmation(
+        string task, int secondsLater, string status, string? code)
+    {
+        var confirmed = host.Clock.GetUtcNow();
+        var began = confirmed.ToUnixTimeSeconds() + secondsLater;
+        host.Files.Write("var/log/pve/tasks/active", $"UPID:pve1:2:2:{began:X8}:{task}:root@pam: 1 {began + 1:X8} {status}\n");
+        var job = host.NewJob(TimeSpan.FromMinutes(15)) with { ConfirmedUntil = confirmed };
+        var entry = new JobJournal(host.Files.Host, host.Clock).Add(job);
+        using var handler = new ProtectionHandler(host.Files.Host, host.Node, null!, null!, host.Clock);
+
+        await handler.Run(job, entry, new(() => { }, _ => { }, _ => { }, default), default);
+
+        Assert.Equal((code, code is null ? 1 : 0), (entry.End!.Code, host.Rollbacks));
+    }
+
+    [Theory]
     [InlineData(20, JobOutcome.Succeeded, null)]
     [InlineData(10, JobOutcome.Failed, JobCode.Locked)]
     public async Task A_job_to_roll_back_waits_for_a_lock_as_long_as_it_may_begin(int minutes, JobOutcome outcome, string? code)

@@ -56,6 +56,33 @@ public sealed class RollbackTests(ProtectionLab lab)
         Assert.Equal(("already-undone", 1), ($"{refusal!["code"]}", lab.Tasks("vzrollback", vmid)));
     }
 
+    [Fact(Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task A_confirmation_from_before_the_owners_pct_rollback_discards_nothing()
+    {
+        var vmid = await lab.Guest();
+        await lab.Ends(lab.Start(vmid), "probe-failed");
+        var point = (await lab.Points(vmid, all => all.Count is 1))[0]!;
+        var confirmed = new JsonObject { ["agent_id"] = $"{vmid}", ["to"] = $"{point["name"]}", ["last_change"] = $"{point["last_change"]}" };
+        await Task.Delay(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken); // Proxmox VE's tasks have whole seconds
+
+        await lab.Pct("rollback", $"{vmid}", $"{point["name"]}");
+        await lab.Pct("start", $"{vmid}");
+        await lab.Lab.Inside(vmid, "sh", "-ec", "echo order >/opt/orders");
+        var (_, answer) = await lab.Server.Send(HttpMethod.Post, "/api/rollbacks", confirmed);
+
+        // The server refuses it once it has the node's next report, and the agent until then.
+        if (answer!["code"] is null)
+        {
+            await lab.Ends(Task.FromResult($"{answer["operation_id"]}"), "guest-changed");
+        }
+        else
+        {
+            Assert.Equal("already-undone", $"{answer["code"]}");
+        }
+
+        Assert.Equal(("order\n", 1), (await lab.Lab.Inside(vmid, "cat", "/opt/orders"), lab.Tasks("vzrollback", vmid)));
+    }
+
     [Fact]
     public async Task Broken_packages_are_rolled_back_while_HA_keeps_away()
     {
