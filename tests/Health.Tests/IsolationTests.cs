@@ -64,6 +64,7 @@ public sealed class IsolationTests
     [InlineData("", "eth0", true)]
     [InlineData("@engine\tdocker", "eth0", false)]
     [InlineData("@engine\tdocker", "eth0 eth1", true)]
+    [InlineData("@engine\tdocker\n@forwarding-configured", "eth0", true)]
     public void A_guest_that_forwards_is_a_gateway_unless_its_engine_explains_that(string rows, string uplinks, bool isGateway)
     {
         var safety = Survey($"{rows}\n@plain-interface\teth1", new HealthResult(new CheckId(CheckType.Forwarding, "IPv4")));

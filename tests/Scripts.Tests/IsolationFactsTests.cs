@@ -16,4 +16,18 @@ public sealed class IsolationFactsTests
 
         Assert.Equal("1\n931\n", output);
     }
+
+    [Theory]
+    [InlineData("net.ipv4.ip_forward=1", true)]
+    [InlineData("  net.ipv6.conf.all.forwarding = 1\r", true)]
+    [InlineData("#net.ipv4.ip_forward=1", false)]
+    [InlineData("net.ipv4.ip_forward = 0", false)]
+    public async Task The_owners_setting_for_forwarding_is_found(string line, bool isFound)
+    {
+        const string Script = """. "$1"; printf 'vm.swappiness = 1\n%s\n' "$2" | observe_forwarding_setting /missing/sysctl.conf -""";
+
+        var output = await Command.Succeed("sh", "-c", Script, "sh", $"{AppContext.BaseDirectory}/Scripts/observe-isolation.sh", line);
+
+        Assert.Equal(isFound ? "@forwarding-configured\n" : "", output);
+    }
 }

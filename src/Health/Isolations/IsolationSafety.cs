@@ -106,8 +106,9 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
             return $"it receives messages on UDP port {receiver.Id.Port}, which are never sent again";
         }
 
-        // A container engine turns forwarding on for its own networks, so with one, only a second interface shows a router.
-        if (checks.Any(check => check.Id.Type is CheckType.Forwarding) && (!facts.Has("@engine") || uplinks.Count > 1))
+        // A container engine turns forwarding on by itself, so with one, only a second interface or the owner's own setting shows a router.
+        var isOnlyForEngine = facts.Has("@engine") && uplinks.Count <= 1 && !facts.Has("@forwarding-configured");
+        if (checks.Any(check => check.Id.Type is CheckType.Forwarding) && !isOnlyForEngine)
         {
             return "it forwards the traffic of other machines";
         }

@@ -36,6 +36,12 @@ observe_links() {
         sed -nE 's/^ *((tun|tap|ppp|tailscale|nebula|wt)[0-9]+|(wg|zt)[^:]*):.*/@tunnel\t\1/p' "/proc/$pid/net/dev"
     done
     grep -hxE 'cloudflared|newt|frpc|rathole|ngrok' /proc/[0-9]*/comm | sed 's/^/@tunnel\t/'
+    observe_forwarding_setting /etc/sysctl.conf /etc/sysctl.d/*.conf
+}
+
+observe_forwarding_setting() {
+    setting='net[./](ipv4[./]ip_forward|ipv[46][./]conf[./]all[./]forwarding)'
+    ! grep -qsE "^[[:space:]]*-?${setting}[[:space:]]*=[[:space:]]*1" "$@" || echo @forwarding-configured
 }
 
 # A share that is mounted on demand counts too. The mounts of a container engine's volumes are in the same list.
