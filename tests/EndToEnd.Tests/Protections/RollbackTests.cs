@@ -56,7 +56,8 @@ public sealed class RollbackTests(ProtectionLab lab)
         Assert.Equal(("already-undone", 1), ($"{refusal!["code"]}", lab.Tasks("vzrollback", vmid)));
     }
 
-    [Fact(Traits = [TestSize.Trait, TestSize.Long])]
+    [Fact]
+    [Trait(TestSize.Trait, TestSize.Long)]
     public async Task A_confirmation_from_before_the_owners_pct_rollback_discards_nothing()
     {
         var vmid = await lab.Guest();
