@@ -13,21 +13,13 @@ public static class PlainText
     /// </summary>
     public static string Of(string text, int longest = 400)
     {
-        if (text.Length <= longest)
-        {
-            return Clean(text);
-        }
-
-        // An open quotation is closed, or notifications would omit the words that follow it too.
-        var shorter = Cut(text, longest - 1);
-        return QuotedOutput.IsOpen(shorter) ? $"{Clean(shorter)}…”" : $"{Clean(Cut(text, longest)).TrimEnd('“')}…";
+        var cut = text.Length > longest;
+        var kept = cut ? text.AsSpan(0, char.IsHighSurrogate(text[longest - 1]) ? longest - 1 : longest) : text;
+        return string.Concat(Clean(kept), cut ? "…" : string.Empty);
     }
 
     /// <summary>All lines, kept as lines, each without controls.</summary>
     public static string Lines(string text) => string.Join('\n', text.Split('\n').Select(line => Clean(line)));
-
-    private static ReadOnlySpan<char> Cut(string text, int length) =>
-        text.AsSpan(0, length > 0 && char.IsHighSurrogate(text[length - 1]) ? length - 1 : length);
 
     private static string Clean(ReadOnlySpan<char> text) => string.Create(text.Length, text, static (to, from) =>
     {

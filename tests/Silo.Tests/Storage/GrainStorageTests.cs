@@ -197,13 +197,15 @@ public sealed class GrainStorageOnSqliteTests(SharedSilo silo) : GrainStorageTes
                     state.State = state.State! with { Epoch = state.State!.Epoch + 1 };
                     await running.Storage.WriteStateAsync(State, id, state);
                     acknowledged[id] = state.State!.Epoch;
-                    if (acknowledged.Values.Sum() > 200)
+                    if (acknowledged.Count is 8 && acknowledged.Values.Sum() > 200)
                     {
                         begun.TrySetResult();
                     }
+
+                    await Task.Yield(); // SQLite's writes complete synchronously, so the other writers would get no thread
                 }
             })));
-            await begun.Task.Within("200 writes");
+            await begun.Task.Within("200 writes, with some of each writer");
 
             Dictionary<GrainId, long> promised;
             using (var half = new Microsoft.Data.Sqlite.SqliteConnection($"Data Source={data.PathOf("grains.db")};Pooling=False"))
