@@ -3,6 +3,7 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Dashboard;
 
 /// <summary>The manual as somebody gets it who has not signed in.</summary>
+[NotQuick]
 public sealed class ManualEndpointTests(SharedServer shared)
 {
     [Theory]
