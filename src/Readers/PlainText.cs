@@ -13,6 +13,7 @@ public static class PlainText
     /// </summary>
     public static string Of(string text, int longest = 400)
     {
+        text = QuotedOutput.Fit(text, longest);
         var cut = text.Length > longest;
         var kept = cut ? text.AsSpan(0, char.IsHighSurrogate(text[longest - 1]) ? longest - 1 : longest) : text;
         return string.Concat(Clean(kept), cut ? "…" : string.Empty);

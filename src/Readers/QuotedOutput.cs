@@ -21,10 +21,32 @@ public static partial class QuotedOutput
     /// <summary>Removes all output from a message, including a quotation that has lost one of its marks to a length limit.</summary>
     public static string Omit(string message) => Quotation().Replace(message, string.Empty).TrimEnd();
 
-    /// <summary>True for a text that ends in the middle of a quotation.</summary>
-    internal static bool IsOpen(ReadOnlySpan<char> text) => text.LastIndexOf(Open) > text.LastIndexOf(Close);
+    /// <summary>
+    /// Shortens the output in a message that is too long, so that a length limit cuts neither a quotation nor our words after it. If our
+    /// words alone are too long, only they are returned.
+    /// </summary>
+    public static string Fit(string message, int longest)
+    {
+        var excess = message.Length - longest;
+        if (excess <= 0 || !WholeQuotation().IsMatch(message))
+        {
+            return message;
+        }
+
+        var shortened = WholeQuotation().Replace(message, quotation =>
+        {
+            var output = quotation.Groups[1].Value;
+            var kept = excess <= 0 ? output : PlainText.Of(output, Math.Max(output.Length - excess - 1, 1));
+            excess -= output.Length - kept.Length;
+            return $"{Open}{kept}{Close}";
+        });
+        return excess <= 0 ? shortened : Omit(message);
+    }
+
+    [GeneratedRegex("“([^“”]*)”")]
+    private static partial Regex WholeQuotation();
 
     // In this order: a quotation without its beginning, one that is a sentence, and one that ends a clause.
-    [GeneratedRegex("^[^“]*”[.]? ?|(?<=^|[.] )“[^”]*”[.]? ?|:? ?“[^”]*”?")]
+    [GeneratedRegex("^[^“]*”[.]? ?|(?<=^|[.] )“[^”]*”[.]? ?|(:|(?<![.])) ?“[^”]*”?")]
     private static partial Regex Quotation();
 }

@@ -2,6 +2,7 @@ using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
+using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Compliance;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;
@@ -83,6 +84,8 @@ public sealed class OwnerRollbackTests : IAsyncLifetime
 
         Assert.Equal("already-undone", await Confirm(shown, shown.Changes.Last));
         Assert.Equal("already-undone", await Confirm(shown, lastChange: null));
+        var undo = new UndoChoices(shown.Update!, FollowUpProbes.LedgerOf(await fleet.Machine("web")));
+        Assert.Equal("already-undone", undo.FindRestorePoint(shownAgain, isBackup: false).Refusal?.Code);
         Assert.Null(await Confirm(shown, shownAgain[0].Changes.Last));
     }
 

@@ -20,6 +20,9 @@ public sealed class IsolationFactsTests
     [Theory]
     [InlineData("net.ipv4.ip_forward=1", true)]
     [InlineData("  net.ipv6.conf.all.forwarding = 1\r", true)]
+    [InlineData("net/ipv4/ip_forward=1", true)] // ufw
+    [InlineData("    post-up echo 1 > /proc/sys/net/ipv4/ip_forward", true)]
+    [InlineData("IPv4Forwarding=yes", true)] // systemd-networkd
     [InlineData("#net.ipv4.ip_forward=1", false)]
     [InlineData("net.ipv4.ip_forward = 0", false)]
     public async Task The_owners_setting_for_forwarding_is_found(string line, bool isFound)

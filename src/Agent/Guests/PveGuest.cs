@@ -58,7 +58,7 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
 
     /// <summary>Who has rolled the guest back through Proxmox VE after a time; null when nobody has.</summary>
     public string? RolledBackBy(DateTimeOffset after) =>
-        RunningTasks.Rollbacks(Tasks()).FirstOrDefault(task => task.Vmid == Vmid && task.At > after)?.User;
+        RunningTasks.Rollbacks(Tasks(), Tasks("index")).FirstOrDefault(task => task.Vmid == Vmid && task.At > after)?.User;
 
     /// <summary>When Proxmox VE last began to start or reboot this container, to the second; null if it has no such recent task.</summary>
     public DateTimeOffset? FindLastStart() => RunningTasks.Recent(Tasks())
@@ -212,7 +212,7 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
         await Node.Run("pvesh", "set", $"/nodes/{Node.Name}/{kind}/{Vmid}/snapshot/{snapshot}/config", "--description", description);
     }
 
-    private string Tasks() => HaFiles.Text(Node.Host, "/var/log/pve/tasks/active") ?? string.Empty;
+    private string Tasks(string list = "active") => HaFiles.Text(Node.Host, $"/var/log/pve/tasks/{list}") ?? string.Empty;
 
     private Task<bool> UntilIdle() => Node.Until(IsIdle, StartTimeout);
 

@@ -40,9 +40,10 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
         var space = await disks.Measure([host.At("/"), host.At("/boot")], problems, cancellationToken);
         seen = backupServer.AddToHost(seen with { RunningTasks = Tasks(problems) }, problems);
         var active = texts.Read(ActiveTasks, []) ?? string.Empty;
+        GuestTask[] rollbacks = [.. RunningTasks.Rollbacks(active, texts.Read(EndedTasks, []) ?? string.Empty).Take(MostTasks)];
         return seen with
         {
-            Rollbacks = RunningTasks.Rollbacks(active).Take(MostTasks).ToArray() is [_, ..] rollbacks ? rollbacks : null,
+            Rollbacks = rollbacks is [] ? null : rollbacks,
             GuestTasks = RunningTasks.Recent(active)
                 .Where(task => task.Type is "vzcreate" or "qmcreate" or "vzrestore" or "qmrestore" or "vzdestroy" or "qmdestroy")
                 .Take(MostTasks).ToArray() is [_, ..] recent ? recent : null,
@@ -134,6 +135,7 @@ internal sealed class PveHostFacts(Host host, PveCalls calls, TimeProvider clock
 
     private const string ActiveTasks = "/var/log/pve/tasks/active";
     private const string ReplicationState = "/var/lib/pve-manager/pve-replication-state.json";
+    private const string EndedTasks = "/var/log/pve/tasks/index";
     private const int MostTasks = 100;
     private static readonly TimeSpan DiskLimit = TimeSpan.FromSeconds(5);
 }

@@ -100,9 +100,14 @@ internal sealed class BootTrial(Host host, TimeProvider clock)
         DurableFile.Write(host.At(Script), BuiltInScripts.Read("boot-once.sh"));
         var end = await new Programs(host)
             .RunApart("env", ["sh", Script, .. arguments], CommandLimit, 64 << 10, CancellationToken.None, "boot-once.sh");
-        return (end.Output.Trim(), end.ExitCode is null or 0 ? end.Problem : FindReason(end.Error));
+        return (end.Output.Trim(), end.ExitCode is null or 0 ? end.Problem : FindReason(end));
     }
 
     // Before the script's own message comes the chatter of update-grub.
-    private static string FindReason(string error) => PlainText.Of(error.TrimEnd().Split('\n')[^1], 400);
+    private static string FindReason(ProgramEnd end)
+    {
+        const int OwnFailure = 100;
+        var lastLine = end.Error.TrimEnd().Split('\n')[^1];
+        return end.ExitCode is OwnFailure ? PlainText.Of(lastLine) : QuotedOutput.Of(lastLine);
+    }
 }

@@ -62,9 +62,12 @@ internal static class PatchVerdict
             return new(JobCode.NotOnNode, $"container {gone} is not on this host");
         }
 
-        var reason = lines is []
-            ? string.Create(CultureInfo.InvariantCulture, $"exit code {exitCode}, no message")
-            : QuotedOutput.Of(string.Join("; ", lines), Longest);
+        var reason = lines switch
+        {
+            [] => string.Create(CultureInfo.InvariantCulture, $"exit code {exitCode}, no message"),
+            [DetachedRun.Changed] => DetachedRun.Changed,
+            _ => QuotedOutput.Of(string.Join("; ", lines), Longest),
+        };
         if (job is PatchGuest && exitCode is 127 && lines.Any(line => line.Contains("Failed to exec \"", StringComparison.Ordinal)))
         {
             return new(JobCode.NoShell, $"could not start in the container: {reason}");

@@ -51,7 +51,7 @@ internal sealed class CephClient(Programs programs)
     {
         const string Start = "Error EBUSY: ";
         var line = refusal.Error.Split('\n').FirstOrDefault(line => line.StartsWith(Start, StringComparison.Ordinal));
-        return PlainText.Of(line?[Start.Length..] ?? refusal.Problem!, 200);
+        return line is null ? PlainText.Of(refusal.Problem!, 200) : QuotedOutput.Of(line[Start.Length..], 200);
     }
 
     private async Task<T> Read<T>(string[] question, Func<string, T> parse, CancellationToken cancellationToken)

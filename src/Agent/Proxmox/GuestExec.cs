@@ -57,7 +57,7 @@ internal static class GuestExec
 
             if (code is not 0)
             {
-                var said = Text(root, "err-data").Trim() is { Length: > 0 } text ? $": {PlainText.Of(text)}" : string.Empty;
+                var said = Text(root, "err-data").Trim() is { Length: > 0 } text ? $": {QuotedOutput.Of(text)}" : string.Empty;
                 return (null, new(JobCode.CommandFailed, string.Create(CultureInfo.InvariantCulture, $"the command in the VM ended with {code}{said}")));
             }
 

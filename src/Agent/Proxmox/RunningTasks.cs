@@ -78,11 +78,15 @@ internal static class RunningTasks
             ? new GuestTask(vmid, PlainText.Of(type, 40), PlainText.Of(user, 100), DateTimeOffset.FromUnixTimeSeconds(seconds))
             : null).OfType<GuestTask>();
 
-    /// <summary>Those that have rolled a guest back to a snapshot, newest first.</summary>
-    public static IEnumerable<GuestTask> Rollbacks(string active) => active.Split('\n')
-        .Where(line => line.Split(' ') is [_, _, _, "OK" or "WARNINGS:", ..])
+    /// <summary>Each guest's newest task that has rolled it back to a snapshot, newest first.</summary>
+    /// <param name="active">The list.</param>
+    /// <param name="index">The archive beside it, which has some hundred ended tasks.</param>
+    public static IEnumerable<GuestTask> Rollbacks(string active, string index) => $"{active}\n{index}".Split('\n')
+        .Where(line => line.Split(' ') is [.., "OK"] or [.., "WARNINGS:", _])
         .SelectMany(Recent)
-        .Where(task => task.Type is "vzrollback" or "qmrollback");
+        .Where(task => task.Type is "vzrollback" or "qmrollback")
+        .OrderByDescending(task => task.At)
+        .DistinctBy(task => task.Vmid);
 
     /// <summary>Whether a stop of all guests has begun since a time, as at the host's shutdown.</summary>
     public static bool HasStoppedAll(Host host, DateTimeOffset since) =>

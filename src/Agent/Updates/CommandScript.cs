@@ -133,7 +133,8 @@ internal static class CommandScript
         }
         """;
 
-    private const string Late = "124";
+    /// <summary>The exit code after the time limit.</summary>
+    public const string Late = "124";
 
     /// <summary>Writes the script.</summary>
     /// <param name="command">The command.</param>

@@ -146,6 +146,11 @@ internal sealed class UpdateRuns(
         }
 
         var problem = end.Outcome is JobOutcome.Interrupted ? "it was interrupted, and its end is unknown" : end.Detail;
+        if (end.Code is JobCode.ScriptFailed && $"{end.ExitCode}" is CommandScript.Late)
+        {
+            problem = "it did not end within its time limit";
+        }
+
         return new(when, Succeeded: false)
         {
             ExitCode = end.ExitCode,

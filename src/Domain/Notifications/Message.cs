@@ -148,7 +148,7 @@ public sealed record Message(
     /// <summary>A stranger's text on one line, without control characters, and no longer than this.</summary>
     public static string Line(string text, int most)
     {
-        var line = PrintableText.Of(text.ReplaceLineEndings(" "));
+        var line = QuotedOutput.Fit(PrintableText.Of(text.ReplaceLineEndings(" ")), most);
         if (line.Length <= most)
         {
             return line;

@@ -21,6 +21,9 @@ public sealed class GuestChanges(IEnumerable<OperationRecord> tasks, IEnumerable
     /// <summary>The time of that change.</summary>
     public DateTimeOffset? LastAt => FindNewest()?.At;
 
+    // Our own rollbacks are in the node's list too, but begin before their task ends.
+    private bool WasRolledBackInProxmox => changes is [var newest, ..] && rolledBackAt > EndOf(newest);
+
     /// <summary>Says why a rollback must not run on the strength of its request; null when it may.</summary>
     /// <param name="option">The restore point.</param>
     /// <param name="confirmed">The <see cref="Last"/> that the user was shown; null if the request doesn't say.</param>
@@ -46,8 +49,8 @@ public sealed class GuestChanges(IEnumerable<OperationRecord> tasks, IEnumerable
         return new(JobCode.GuestChanged, "The guest has changed since this rollback was shown. If you still want it, start it again.");
     }
 
-    /// <summary>True when a user has rolled an update back. History has that a moment before the ledger does.</summary>
-    public bool HasRolledBack(JobId update) => changes.Any(task =>
+    /// <summary>True when a user has rolled an update back. History and the node have that before the ledger does.</summary>
+    public bool HasRolledBack(JobId update) => WasRolledBackInProxmox || changes.Any(task =>
         task.Work is WorkKind.Rollback && (task.Follows == update || task.Undoes?.Any(undone => undone.Update == update) is true));
 
     private static DateTimeOffset EndOf(OperationRecord task) => task.ReportedAt ?? task.CreatedAt;
@@ -76,15 +79,10 @@ public sealed class GuestChanges(IEnumerable<OperationRecord> tasks, IEnumerable
 
     private bool IsUndone(RollbackOption option, MachineUpdates ledger)
     {
-        // Our own rollbacks are in the node's list too, but begin before their task ends.
-        if (rolledBackAt > (changes is [var newest, ..] ? EndOf(newest) : option.Point.At))
-        {
-            return true;
-        }
-
         if (option.Update is not { } update)
         {
-            return changes.FirstOrDefault() is { Work: WorkKind.Rollback } last && last.CreatedAt >= option.Point.At;
+            return rolledBackAt > option.Point.At
+                || (changes.FirstOrDefault() is { Work: WorkKind.Rollback } last && last.CreatedAt >= option.Point.At);
         }
 
         return new UndoChoices(update, ledger).IsUndone || HasRolledBack(update.Id);

@@ -4,6 +4,7 @@ using NannyOrleans.Health.Checks;
 using NannyOrleans.Health.Comparisons;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
+using NannyOrleans.Readers;
 
 namespace NannyOrleans.Domain.Updates;
 
@@ -328,5 +329,6 @@ public static class WatchLedger
 
     private static string[] Names(UpdateWatch? known, IEnumerable<string> more) => [.. more.Union(known?.Probes ?? []).Take(MostProbes)];
 
-    private static string Bounded(string? problem) => new([.. (problem ?? "Health checks failed after the update.").Take(LongestProblem)]);
+    private static string Bounded(string? problem) =>
+        new([.. QuotedOutput.Fit(problem ?? "Health checks failed after the update.", LongestProblem).Take(LongestProblem)]);
 }

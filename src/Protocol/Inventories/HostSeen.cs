@@ -131,7 +131,7 @@ public sealed record HostSeen
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<GuestTask>? GuestTasks { get; init; }
 
-    /// <summary>The recent tasks that rolled a guest back to a snapshot, newest first; null when there are none.</summary>
+    /// <summary>Each guest's newest task that rolled it back to a snapshot; null when there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<GuestTask>? Rollbacks { get; init; }
 

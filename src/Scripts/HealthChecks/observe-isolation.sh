@@ -36,12 +36,14 @@ observe_links() {
         sed -nE 's/^ *((tun|tap|ppp|tailscale|nebula|wt)[0-9]+|(wg|zt)[^:]*):.*/@tunnel\t\1/p' "/proc/$pid/net/dev"
     done
     grep -hxE 'cloudflared|newt|frpc|rathole|ngrok' /proc/[0-9]*/comm | sed 's/^/@tunnel\t/'
-    observe_forwarding_setting /etc/sysctl.conf /etc/sysctl.d/*.conf
+    observe_forwarding_setting /etc/sysctl.conf /etc/sysctl.d/*.conf /etc/ufw/sysctl.conf /etc/rc.local \
+        /etc/network/interfaces /etc/network/interfaces.d/* /etc/systemd/network/*.network
 }
 
 observe_forwarding_setting() {
     setting='net[./](ipv4[./]ip_forward|ipv[46][./]conf[./]all[./]forwarding)'
-    ! grep -qsE "^[[:space:]]*-?${setting}[[:space:]]*=[[:space:]]*1" "$@" || echo @forwarding-configured
+    turns_on="$setting *= *1|echo 1 *> */proc/sys/$setting|IP(v[46])?Forward(ing)? *= *(yes|true|on|1|ipv)"
+    ! grep -qsE "^[^#;]*($turns_on)" "$@" || echo @forwarding-configured
 }
 
 # A share that is mounted on demand counts too. The mounts of a container engine's volumes are in the same list.

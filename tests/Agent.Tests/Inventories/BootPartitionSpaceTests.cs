@@ -8,6 +8,7 @@ using NannyOrleans.Protocol.Inventories;
 namespace NannyOrleans.Agent.Tests.Inventories;
 
 /// <summary>The partitions are images that the real mkfs.vfat makes. mtools fills them, and says how much is free.</summary>
+[NotQuick]
 public sealed partial class BootPartitionSpaceTests : IDisposable
 {
     private readonly LabHost host = new();
@@ -122,7 +123,7 @@ public sealed partial class BootPartitionSpaceTests : IDisposable
             problem = (await impatient.Read(default))?.Problem;
         }
         while (problem is "they are still being measured");
-        Assert.Equal("reading partition 1111-AAAA: exit code 1: I/O error", problem);
+        Assert.Equal("reading partition 1111-AAAA: exit code 1: “I/O error”", problem);
         Assert.Equal("\n", host.Read("od.calls"));
     }
 }

@@ -283,7 +283,7 @@ public sealed class HostFactsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("echo 'ipcc_send_rec[1] failed: Connection refused' >&2; exit 111", "exit code 111: ipcc_send_rec")]
+    [InlineData("echo 'ipcc_send_rec[1] failed: Connection refused' >&2; exit 111", "exit code 111: “ipcc_send_rec")]
     [InlineData("echo '[{\"Package\":'", "cannot be understood")]
     [InlineData("", "cannot be understood")]
     [InlineData("head -c 10000000 /dev/zero", "cannot be understood")]

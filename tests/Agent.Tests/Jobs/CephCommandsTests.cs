@@ -80,7 +80,7 @@ public sealed class CephCommandsTests : IDisposable
         await handler.Run(job, entry, new(() => { }, _ => { }, _ => { }, default), default).Within("the command's end");
 
         Assert.Equal(JobOutcome.Failed, entry.End!.Outcome);
-        Assert.Equal("the restart of mon.pve1 had no effect: Ceph reports 'mon.pve1' is not safe to stop", entry.End.Detail);
+        Assert.Equal("the restart of mon.pve1 had no effect: “Ceph reports 'mon.pve1' is not safe to stop”", entry.End.Detail);
     }
 
     private static string? Line(CommandLook look) => look.Command is null ? null : string.Join(' ', look.Command);

@@ -247,7 +247,7 @@ public sealed class HostCommandHandlerTests : IDisposable
 
     [Theory]
     [InlineData("echo '{\"fsid\":\"x\"'", "ceph osd dump does not say which flags are set")]
-    [InlineData("echo 'Error initializing cluster client' >&2; exit 1", "ceph osd dump --format json: exit code 1: Error initializing cluster client")]
+    [InlineData("echo 'Error initializing cluster client' >&2; exit 1", "ceph osd dump --format json: exit code 1: “Error initializing cluster client”")]
     public async Task A_Ceph_that_does_not_answer_is_not_asked_for_more(string script, string detail)
     {
         Answer("ceph", script);
@@ -256,12 +256,12 @@ public sealed class HostCommandHandlerTests : IDisposable
     }
 
     [Theory]
-    [InlineData("migrate", "pct", AbortedMigration, "pct migrate: exit code 255: migration aborted (duration 00:00:01): can't migrate local disk 'local:201/vm-201-disk-0.qcow2': online storage migration not possible if non-replicated snapshot exists")]
-    [InlineData("migrate", "pct", "echo 'no space on target'; exit 255", "pct migrate: exit code 255: no space on target")]
-    [InlineData("migrate", "pct", "echo started; printf 'one\\ntwo\\nthree\\n\\033]0;x\\007four\\n' >&2; exit 255", "pct migrate: exit code 255: two; three; \uFFFD]0;x\uFFFDfour")]
+    [InlineData("migrate", "pct", AbortedMigration, "pct migrate: exit code 255: “migration aborted (duration 00:00:01): can't migrate local disk 'local:201/vm-201-disk-0.qcow2': online storage migration not possible if non-replicated snapshot exists”")]
+    [InlineData("migrate", "pct", "echo 'no space on target'; exit 255", "pct migrate: exit code 255: “no space on target”")]
+    [InlineData("migrate", "pct", "echo started; printf 'one\\ntwo\\nthree\\n\\033]0;x\\007four\\n' >&2; exit 255", "pct migrate: exit code 255: “two; three; \uFFFD]0;x\uFFFDfour”")]
     [InlineData("migrate", "pct", Move + "; exit 255", "pct migrate: exit code 255: it said nothing; it took effect anyway")]
-    [InlineData("shut down", "pct", "echo 'container did not stop' >&2; exit 255", "timeout: pct shutdown: exit code 255: container did not stop")]
-    [InlineData("maintenance on", "ha-manager", "echo \"cfs-lock 'domain-ha' error: no quorum!\" >&2; exit 13", "ha-manager crm-command: exit code 13: cfs-lock 'domain-ha' error: no quorum!")]
+    [InlineData("shut down", "pct", "echo 'container did not stop' >&2; exit 255", "timeout: pct shutdown: exit code 255: “container did not stop”")]
+    [InlineData("maintenance on", "ha-manager", "echo \"cfs-lock 'domain-ha' error: no quorum!\" >&2; exit 13", "ha-manager crm-command: exit code 13: “cfs-lock 'domain-ha' error: no quorum!”")]
     public async Task What_the_command_says_is_the_reason(string name, string program, string script, string detail)
     {
         Answer(program, script);
@@ -291,7 +291,7 @@ public sealed class HostCommandHandlerTests : IDisposable
             "migration finished with problems (duration 00:00:17)", "migration problems",
         ];
         var output = string.Concat(lines.Select(line => $"2026-12-25 23:12:58 {line}\n"));
-        Assert.Equal(string.Join("; ", expected), CommandWords.Of(output, "migration problems\n"));
+        Assert.Equal($"“{string.Join("; ", expected)}”", CommandWords.Of(output, "migration problems\n"));
     }
 
     [Fact]
@@ -299,7 +299,7 @@ public sealed class HostCommandHandlerTests : IDisposable
     {
         Answer("pct", "printf 'Num \\n' > $root/proc/net/unix; echo 'CT 100 not running' >&2; exit 255");
         var end = await Run(Job("shut down"));
-        Assert.Equal((JobOutcome.Succeeded, "pct shutdown: exit code 255: CT 100 not running"), (end.Outcome, end.Detail));
+        Assert.Equal((JobOutcome.Succeeded, "pct shutdown: exit code 255: “CT 100 not running”"), (end.Outcome, end.Detail));
     }
 
     [Fact]

@@ -106,8 +106,8 @@ public sealed class JobLifeTests : IAsyncLifetime
 
     [Theory]
     [InlineData("exit 3", "exit code 3", 3)]
-    [InlineData("echo 'E: dpkg was interrupted' >&2; exit 100", "exit code 100: E: dpkg was interrupted", 100)]
-    [InlineData("printf 'red \\033[31m\\n' >&2; exit 1", "exit code 1: red \uFFFD[31m", 1)] // nothing raw from a container
+    [InlineData("echo 'E: dpkg was interrupted' >&2; exit 100", "exit code 100: “E: dpkg was interrupted”", 100)]
+    [InlineData("printf 'red \\033[31m\\n' >&2; exit 1", "exit code 1: “red \uFFFD[31m”", 1)] // nothing raw from a container
     public async Task A_script_that_fails_fails_with_its_last_words(string script, string detail, int code)
     {
         await using var agent = await Connected();
@@ -118,7 +118,7 @@ public sealed class JobLifeTests : IAsyncLifetime
 
     [Theory]
     [InlineData("echo \"container '100' not running!\" >&2; exit 255", "container not running")]
-    [InlineData("echo 'lxc-attach: 100: Failed to exec \"env\"' >&2; exit 127", "could not start in the container: lxc-attach: 100: Failed to exec \"env\"")]
+    [InlineData("echo 'lxc-attach: 100: Failed to exec \"env\"' >&2; exit 127", "could not start in the container: “lxc-attach: 100: Failed to exec \"env\"”")]
     [InlineData("exit 0", "could not start in the container: exit code 0, no message")] // success without the marker is none
     public async Task A_run_without_the_marker_never_started(string pct, string detail)
     {

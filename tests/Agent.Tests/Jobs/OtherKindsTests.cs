@@ -78,7 +78,7 @@ public sealed class OtherKindsTests : IAsyncLifetime
 
         host.Command("pve8to9", "echo 'PASS: one'; echo died >&2; exit 255");
         var died = await Check(3, 600);
-        Assert.Equal((JobOutcome.Failed, "pve8to9 --full: exit code 255: died"), (died.Outcome, died.Detail));
+        Assert.Equal((JobOutcome.Failed, "pve8to9 --full: exit code 255: “died”"), (died.Outcome, died.Detail));
         Assert.Equal("PASS: one\n", died.StandardOutput);
 
         host.Command("pve8to9", "exec tail -f /dev/null");

@@ -100,7 +100,7 @@ public sealed class PatchVmHandlerTests : IAsyncLifetime
 
     [Theory]
     [InlineData("exit 3", "exit code 3", 3)]
-    [InlineData("echo 'E: broken' >&2; exit 100", "exit code 100: E: broken", 100)]
+    [InlineData("echo 'E: broken' >&2; exit 100", "exit code 100: “E: broken”", 100)]
     public async Task A_script_that_fails_fails_with_its_last_words(string script, string detail, int code)
     {
         var jobs = Runtime();

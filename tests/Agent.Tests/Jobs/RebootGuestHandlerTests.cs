@@ -83,7 +83,7 @@ public sealed class RebootGuestHandlerTests : IDisposable
     public async Task A_container_of_which_nobody_can_tell_whether_it_runs_is_left_alone()
     {
         host.Command("lxc-info", "echo 'no such thing' >&2; exit 1");
-        Assert.Equal("cannot tell whether container 100 runs: lxc-info -n 100 -pH: exit code 1: no such thing", (await Run(Job(100))).Detail);
+        Assert.Equal("cannot tell whether container 100 runs: lxc-info -n 100 -pH: exit code 1: “no such thing”", (await Run(Job(100))).Detail);
         Assert.Equal(0, host.Calls("pct"));
     }
 
@@ -156,7 +156,7 @@ public sealed class RebootGuestHandlerTests : IDisposable
     {
         host.Command("pct", "printf \"can't lock \\033]0;x\\007file - got timeout\\n\" >&2; exit 255");
         var end = await Run(Job(100));
-        Assert.Equal((JobOutcome.Failed, "pct reboot: exit code 255: can't lock \uFFFD]0;x\uFFFDfile - got timeout", 255), (end.Outcome, end.Detail, end.ExitCode));
+        Assert.Equal((JobOutcome.Failed, "pct reboot: exit code 255: “can't lock \uFFFD]0;x\uFFFDfile - got timeout”", 255), (end.Outcome, end.Detail, end.ExitCode));
     }
 
     [Fact]

@@ -110,7 +110,7 @@ public sealed class RebootHostHandlerTests : IDisposable
     {
         host.Command("systemctl", "printf 'Call to Reboot failed: \\033[31mOperation inhibited\\n' >&2; exit 1");
         var end = await Run();
-        Assert.Equal((JobOutcome.Failed, "systemctl reboot: exit code 1: Call to Reboot failed: \uFFFD[31mOperation inhibited"), (end.Outcome, end.Detail));
+        Assert.Equal((JobOutcome.Failed, "systemctl reboot: exit code 1: “Call to Reboot failed: \uFFFD[31mOperation inhibited”"), (end.Outcome, end.Detail));
     }
 
     [Fact]

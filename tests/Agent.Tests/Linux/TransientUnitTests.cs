@@ -72,7 +72,7 @@ public sealed class TransientUnitTests : IDisposable
         Program("systemd-run", "echo 'Failed to connect to bus' >&2; exit 1");
         var run = new DetachedRun(Job);
         Assert.Equal(
-            "systemd-run --unit=nannyagent-job-01JH0000000000000000000001: exit code 1: Failed to connect to bus",
+            "systemd-run --unit=nannyagent-job-01JH0000000000000000000001: exit code 1: “Failed to connect to bus”",
             await run.Start(Host, "/dev/null", ["touch", $"{root}/ran"]));
         Assert.False(run.TryPrevent()); // the claim is taken: a unit that comes late ends at it
 
@@ -136,7 +136,7 @@ public sealed class TransientUnitTests : IDisposable
         SystemdRuns();
         Program("systemd-run", "while [ \"$1\" != -- ]; do shift; done; shift; \"$@\"; exit 7");
         var end = await Apart();
-        Assert.Equal(("pct start 100\n", 7, "pct start 100: exit code 7: "), (end.Output, end.ExitCode, end.Problem));
+        Assert.Equal(("pct start 100\n", 7, "pct start 100: exit code 7"), (end.Output, end.ExitCode, end.Problem));
 
         Task<ProgramEnd> Apart() => programs.RunApart("pct", ["start", "100"], TimeSpan.FromMinutes(1), 4096, TestContext.Current.CancellationToken);
     }

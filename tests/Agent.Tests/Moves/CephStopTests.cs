@@ -32,13 +32,13 @@ public sealed class CephStopTests : IDisposable
     }
 
     [Theory]
-    [InlineData("mds", "EBUSY: no standby", "osd-dump", "7", "7", "no standby. No other host has a metadata server for CephFS.", true)]
-    [InlineData("mds", "EBUSY: degraded", "node-ls", "\"b\"]", "\"b\"],\"pve2\":[\"c\"]", "degraded.", false)]
+    [InlineData("mds", "EBUSY: no standby", "osd-dump", "7", "7", "no standby”. No other host has a metadata server for CephFS.", true)]
+    [InlineData("mds", "EBUSY: degraded", "node-ls", "\"b\"]", "\"b\"],\"pve2\":[\"c\"]", "degraded”.", false)]
     [InlineData("osd", "EBUSY: unsafe", "osd-dump", "\"size\":3", "\"size\":2", "all their copies: vms (size 2, min_size 2).", true)]
-    [InlineData("osd", "EBUSY: unsafe", "osd-dump", "7", "7", "unsafe.", false)]
-    [InlineData("osd", "EAGAIN: 13 pgs have unknown state", "osd-dump", "\"size\":3", "\"size\":2", "unknown state.", false)]
-    [InlineData("mon", "EBUSY: too few", "node-ls", ",\"pve3\":[\"pve3\"]", "", "too few. Ceph needs monitors on three hosts", true)]
-    [InlineData("mon", "EBUSY: too few", "osd-dump", "7", "7", "too few.", false)]
+    [InlineData("osd", "EBUSY: unsafe", "osd-dump", "7", "7", "unsafe”.", false)]
+    [InlineData("osd", "EAGAIN: 13 pgs have unknown state", "osd-dump", "\"size\":3", "\"size\":2", "unknown state”.", false)]
+    [InlineData("mon", "EBUSY: too few", "node-ls", ",\"pve3\":[\"pve3\"]", "", "too few”. Ceph needs monitors on three hosts", true)]
+    [InlineData("mon", "EBUSY: too few", "osd-dump", "7", "7", "too few”.", false)]
     public async Task A_refusal_names_its_cause_where_waiting_cannot_help(
         string kind, string error, string answer, string part, string now, string words, bool isLasting)
     {

@@ -44,7 +44,7 @@ public sealed class GuestRollbackTests : IDisposable
         host.Once("before-rollback", $"{(isLocked ? RollbackHost.BackupBegins : ":")}; fail \"{said}\"");
         host.RemoveAfter(Lock, Backup);
         var outcome = await host.RollBack();
-        Assert.Equal((isRepeated, isRepeated ? null : said), (outcome.RolledBack, outcome.NoRollback));
+        Assert.Equal((isRepeated, isRepeated ? null : $"“{said}”"), (outcome.RolledBack, outcome.NoRollback));
         Assert.DoesNotContain("tags:", host.Conf);
     }
 
@@ -84,17 +84,19 @@ public sealed class GuestRollbackTests : IDisposable
     // As the host of a VM with its own agent gets it.
     [Theory]
     [InlineData("vzrollback:100", 5, "OK", JobCode.GuestChanged)]
+    [InlineData("vzrollback:100", 5, "OK", JobCode.GuestChanged, "index")]
     [InlineData("vzrollback:100", 5, "WARNINGS: 1", JobCode.GuestChanged)]
     [InlineData("vzrollback:100", 5, "CT is locked (backup)", null)]
     [InlineData("vzrollback:100", -5, "OK", null)]
     [InlineData("vzrollback:101", 5, "OK", null)]
     [InlineData("vzsnapshot:100", 5, "OK", null)]
     public async Task A_job_is_refused_if_Proxmox_has_rolled_the_guest_back_since_its_confirmation(
-        string task, int secondsLater, string status, string? code)
+        string task, int secondsLater, string status, string? code, string list = "active")
     {
         var confirmed = host.Clock.GetUtcNow();
         var began = confirmed.ToUnixTimeSeconds() + secondsLater;
-        host.Files.Write("var/log/pve/tasks/active", $"UPID:pve1:2:2:{began:X8}:{task}:root@pam: 1 {began + 1:X8} {status}\n");
+        var saved = list is "active" ? " 1" : "";
+        host.Files.Write($"var/log/pve/tasks/{list}", $"UPID:pve1:2:2:{began:X8}:{task}:root@pam:{saved} {began + 1:X8} {status}\n");
         var job = host.NewJob(TimeSpan.FromMinutes(15)) with { ConfirmedUntil = confirmed };
         var entry = new JobJournal(host.Files.Host, host.Clock).Add(job);
         using var handler = new ProtectionHandler(host.Files.Host, host.Node, null!, null!, host.Clock);

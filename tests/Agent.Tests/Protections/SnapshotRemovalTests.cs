@@ -101,7 +101,7 @@ public sealed class SnapshotRemovalTests : IDisposable
         await host.Sweep();
         var note = Assert.Single((await host.Inventory()).Host!.ProtectionNotes!);
         Assert.Equal(ProtectionNote.Left, note.Kind);
-        Assert.EndsWith("on zfs:subvol-100-disk-0: zfs error: cannot destroy snapshot: dataset is busy", note.Text);
+        Assert.EndsWith("on zfs:subvol-100-disk-0: “zfs error: cannot destroy snapshot: dataset is busy”", note.Text);
 
         host.Files.Command("zfs", """echo "cannot open '$7': dataset does not exist" >&2; exit 1""");
         host.Clock.WallOffset = TimeSpan.Zero;

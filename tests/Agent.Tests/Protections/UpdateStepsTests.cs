@@ -181,7 +181,7 @@ public sealed class UpdateStepsTests : IAsyncLifetime
         var end = await machine.Run(machine.Job with { Protection = null, CommandBefore = new(line) { TimeoutSeconds = 1 } });
 
         Assert.Equal((JobCode.CommandBeforeFailed, "after failed"), (end.Code, machine.Trace));
-        Assert.Contains("did not end within 1 s", end.Detail);
+        Assert.Contains("did not end within its time limit", end.Detail);
         foreach (var stat in ((string[])["one", "two"]).Select(name => $"/proc/{machine.Files.Read(name).Trim()}/stat"))
         {
             Assert.True(!File.Exists(stat) || (await File.ReadAllTextAsync(stat)).Contains(") Z ", StringComparison.Ordinal), stat);

@@ -14,7 +14,7 @@ public sealed class GuestExecTests
     public void A_command_that_ended_well_has_its_output(string json, string output) => Assert.Equal((output, null), GuestExec.Read(json));
 
     [Theory]
-    [InlineData("ended with 3: no room left", """{ "exitcode" : 3, "exited" : 1, "err-data" : "no room\nleft\n", "out-data" : "x" }""")]
+    [InlineData("ended with 3: “no room left”", """{ "exitcode" : 3, "exited" : 1, "err-data" : "no room\nleft\n", "out-data" : "x" }""")]
     [InlineData("was killed", """{ "exited" : 1, "signal" : 9, "out-data" : "x" }""")]
     [InlineData("did not end in time", """{ "pid" : 812 }""")]
     [InlineData("no answer", """{ "exitcode" : 0, "out-data" : "x" }""")]
@@ -41,7 +41,7 @@ public sealed class GuestExecTests
     [InlineData("/etc/sysconfig/qemu-ga", "guest-exec-forbidden", "Agent error: The command guest-exec has been disabled for this instance\n")]
     [InlineData("has restarted", "guest-agent-silent", "Agent error: PID ld does not exist\n")]
     [InlineData("is not on this host", "not-on-node", "Configuration file 'nodes/pve1/qemu-server/200.conf' does not exist\n")]
-    [InlineData("run in the VM: Agent error: \uFFFD[31m", "command-failed", "Agent error: \u001b[31m\n")]
+    [InlineData("run in the VM: “Agent error: \uFFFD[31m”", "command-failed", "Agent error: \u001b[31m\n")]
     [InlineData("did not say why", "command-failed", " \n")]
     public void Each_refusal_has_a_text_and_a_code_of_its_own(string reason, string code, string error)
     {

@@ -20,16 +20,21 @@ public sealed class QuotedOutputTests
     public void Only_our_own_words_are_left(string message, string left) => Assert.Equal(left, QuotedOutput.Omit(message));
 
     [Fact]
-    public void Output_cannot_end_its_own_quotation_and_no_length_limit_leaves_it_open()
+    public void A_length_limit_shortens_the_output_before_our_own_words()
     {
-        var message = $"It failed: {QuotedOutput.Of("cannot open “billing” with S3cret\n")}";
-        for (var longest = "It failed".Length; longest <= message.Length; longest++)
+        const string Words = "It failed; so did pct. Not rolled back.";
+        var output = QuotedOutput.Of("cannot open “billing” with S3cret 😀\n");
+        var message = $"It failed: {output}; so did pct: {output}. Not rolled back.";
+        for (var longest = Words.Length; longest <= message.Length; longest++)
         {
-            var shortened = PlainText.Of(message, longest);
-
-            Assert.InRange(shortened.Length, 1, longest + 1);
-            Assert.Matches("^It failed[: …]*; the guest is down$", QuotedOutput.Omit($"{shortened}; the guest is down"));
+            foreach (var shortened in new[] { PlainText.Of(message, longest), Message.Line(message, longest) })
+            {
+                Assert.InRange(shortened.Length, Words.Length, longest);
+                Assert.Equal(Words, QuotedOutput.Omit(shortened));
+            }
         }
+
+        Assert.Contains("“cannot open", PlainText.Of(message, message.Length - 5));
     }
 
     [Fact]
@@ -42,6 +47,6 @@ public sealed class QuotedOutputTests
         var sent = (Message.Of("1", [alert]) with { Report = report }).WithoutOutput();
 
         Assert.DoesNotContain("S3cret", JsonSerializer.Serialize(sent));
-        Assert.Equal(("web has failed", "web has failed."), (sent.Title, sent.Report!.Lines[0].Text));
+        Assert.Equal(("web has failed.", "web has failed."), (sent.Title, sent.Report!.Lines[0].Text));
     }
 }

@@ -57,7 +57,7 @@ public sealed class RollbackTests(ProtectionLab lab)
     }
 
     [Fact]
-    [Trait(TestSize.Trait, TestSize.Long)]
+    [Long]
     public async Task A_confirmation_from_before_the_owners_pct_rollback_discards_nothing()
     {
         var vmid = await lab.Guest();

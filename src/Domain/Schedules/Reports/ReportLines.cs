@@ -12,7 +12,7 @@ internal static class ReportLines
     private const int MaxTextLength = 500;
 
     public static ReportLine Create(ReportTopic topic, IEnumerable<string> machines, string text) =>
-        new(topic, ListNames(machines), PrintableText.Line(text, MaxTextLength).Trim());
+        new(topic, ListNames(machines), PrintableText.Line(QuotedOutput.Fit(text, MaxTextLength), MaxTextLength).Trim());
 
     public static string ListNames(IEnumerable<string> names, int most = MaxNames) =>
         Wording.FirstOf([.. names.Distinct().Select(name => PrintableText.Line(name, MaxNameLength))], most);
