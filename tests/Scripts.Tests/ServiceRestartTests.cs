@@ -159,7 +159,7 @@ public sealed class ServiceRestartTests
         {
             Assert.Equal(("service-failed", "nginx", "nginx"), (run.Code, run["services_failed"], run["services_to_restart"]));
             Assert.Equal(("", null), (run["services_restarted"], run["services_broken_by_update"]));
-            Assert.Contains("\"/usr/local/bin/nginx -t -q\" says: unknown directive.", run.Message, StringComparison.Ordinal);
+            Assert.Contains("\"/usr/local/bin/nginx -t -q\" fails: “unknown directive”.", run.Message, StringComparison.Ordinal);
         });
         Assert.Equal(("", ""), (alone["packages"], machine.Read("/calls")));
         Assert.Equal((true, false), (update.HasList, alone.HasList));

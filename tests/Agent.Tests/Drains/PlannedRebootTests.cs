@@ -128,7 +128,7 @@ public sealed class PlannedRebootTests : IDisposable
     {
         host.Files.Write("var/lib/dpkg/status", HostFiles.Package("proxmox-kernel-7.0.14-1-pve-signed"));
         host.Files.Write("boot/vmlinuz-7.0.14-1-pve", string.Empty);
-        host.Files.Command("env", "echo 'Secure Boot is on, which is not supported.' >&2; exit 1");
+        host.Files.Command("env", "echo 'Secure Boot is on, which is not supported.' >&2; exit 100");
 
         var end = await Run(Job, bootsOnce: true);
 

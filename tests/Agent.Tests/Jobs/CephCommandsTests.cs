@@ -63,7 +63,7 @@ public sealed class CephCommandsTests : IDisposable
 
         var needed = await Restart("mon.pve1");
 
-        Assert.Equal((null, Cause.NotReady("Ceph cannot do without mon.pve1 now: not enough monitors")), (needed.Command, needed.Problem));
+        Assert.Equal((null, Cause.NotReady("Ceph cannot do without mon.pve1 now: “not enough monitors”")), (needed.Command, needed.Problem));
         Assert.Equal(CommandLook.Done, await Restart("mgr.pve1"));
     }
 

@@ -213,6 +213,6 @@ public sealed class TakeDownLookTests : IDisposable
         host.AddCeph();
         host.Write("refuses-osd", "Error EBUSY: unsafe to stop osd(s) at this time\n");
         var seen = await Read(hasCeph: true);
-        Assert.Equal(("unsafe to stop osd(s) at this time.", 6), (seen.CephProblem, seen.Ceph!.Daemons.Count));
+        Assert.Equal(("“unsafe to stop osd(s) at this time”.", 6), (seen.CephProblem, seen.Ceph!.Daemons.Count));
     }
 }
