@@ -75,6 +75,9 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
         return isOfContainer && !IPAddress.TryParse(host, out _) && (!host.Contains('.') || host is "host.docker.internal");
     }
 
+    private static bool IsOfSystem(string service) =>
+        FixedServices.Has(service) || ServiceNames.IsStartedBySystem(service) || ServiceNames.Match(service, NeedNoStop);
+
     // A syslog server also has a port that the kernel has picked, if it forwards its own messages.
     private static bool IsOneWayReceiver(HealthResult check)
     {
@@ -89,7 +92,7 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
 
     private IEnumerable<string> ListServices() => checks.Where(check => check is { Passed: true, Kind: not ProbeKind.OneShot })
         .Select(check => check.Id.Service).OfType<string>()
-        .Where(name => !FixedServices.Has(name) && !ServiceNames.IsStartedBySystem(name) && !ServiceNames.Match(name, NeedNoStop));
+        .Where(name => !IsOfSystem(name));
 
     private string? FindOtherUsers(IReadOnlyList<string> uplinks)
     {
@@ -144,6 +147,13 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
         if (checks.FirstOrDefault(check => check is { Id.IsUserUnit: true, Passed: true }) is { } unit)
         {
             return $"the user service {unit.Id.Name} can't be restarted to save its data";
+        }
+
+        // Stopping and starting such a unit would run the owner's boot script again.
+        var unstopped = facts.FindNames("@unsupervised").Except(ListServices());
+        if (unstopped.FirstOrDefault(name => name is "rc-local" || !IsOfSystem(name)) is { } starter)
+        {
+            return $"{starter}.service has left a program running that can't be restarted to save its data";
         }
 
         if (facts.FindNames("@stored").FirstOrDefault() is { } keeper)

@@ -13,6 +13,7 @@ observe_isolation() {
     observe_shares || exit 1
     observe_descriptors
     observe_memory_stores
+    observe_unsupervised || exit 1
     observe_database_hosts
     observe_running_containers docker dockerd || exit 1
     observe_running_containers podman conmon || exit 1
@@ -72,6 +73,15 @@ observe_memory_stores() {
         timeout 10 find "${file%comm}cwd/" "${file%comm}fd/" -maxdepth 1 \( -name '*.rdb' -mmin -1500 -o -lname '*.aof' \) | grep -q . ||
             printf '@unsaved\t%s\n' "$program"
     done
+}
+
+# Prints the services that have a process although they don't need one to be active, as rc.local has after it has started a daemon.
+observe_unsupervised() {
+    units=$(grep -ho '[.]slice/[^/]*[^@/][.]service' /proc/[0-9]*/cgroup | cut -d / -f 2 | sort -u)
+    [ -n "$units" ] || return 0
+    # shellcheck disable=SC2086 # names without blanks
+    units=$(timeout 30 systemctl show -p Id,RemainAfterExit -- $units) || return 1
+    printf '%s\n' "$units" | awk -v RS= '/RemainAfterExit=yes/' | sed -n 's/^Id=\(.*\)[.]service$/@unsupervised\t\1/p'
 }
 
 # Prints the hosts that programs are connected to on a database's port, or name as their database, and the guest's own names.

@@ -190,6 +190,25 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         await guest.AssertNothingIsLost();
     }
 
+    [Theory]
+    [Long]
+    [InlineData("rc-local", """printf '#!/bin/sh\nsleep 900 &\n' >/etc/rc.local; chmod +x /etc/rc.local""")]
+    [InlineData("tally", """
+        printf '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c "sleep 900 &"\n[Install]\nWantedBy=multi-user.target\n' \
+            >/etc/systemd/system/tally.service; systemctl enable --quiet tally
+        """)]
+    public async Task A_daemon_that_would_not_be_stopped_for_the_snapshot_is_not_rolled_back(string unit, string setup)
+    {
+        await using var guest = await lab.StartContainer();
+        await guest.Run($"{setup}; systemctl daemon-reload; systemctl start {unit}");
+        await guest.Offer("lab-notes", "2", BadMigration);
+
+        var update = await Node.Ends(Node.Start(guest.Vmid), "probe-failed");
+
+        Assert.Contains($"{unit}.service has left a program running", $"{update["evidence"]!["isolation"]}");
+        Assert.Equal(0, Node.Tasks("vzrollback", guest.Vmid));
+    }
+
     [Fact]
     [Long]
     public async Task A_daemon_that_has_bypassed_the_filter_forbids_the_rollback()
