@@ -309,7 +309,8 @@ internal sealed class ProtectionHandler(Host host, PveNode? node, PatchHandler p
                 var user = await steps.Once("rolled-back-by", () => Task.FromResult(guest.RolledBackBy(confirmed) ?? string.Empty));
                 if (user is not "")
                 {
-                    entry.Fail(new(JobCode.GuestChanged, $"{user} has rolled it back in Proxmox VE meanwhile."));
+                    var reason = $"A second rollback would discard what has been written since {user} ran one in Proxmox VE.";
+                    entry.Fail(new(JobCode.GuestChanged, reason));
                     return;
                 }
             }

@@ -34,7 +34,8 @@ internal static class RestorePointViews
             warning = $"It was made while the guest was unhealthy, so going back to it does not fix the guest. {warning}";
         }
 
-        if (option.Update is { } update && option.Changes.HasRolledBack(update.Id))
+        var isRolledBack = option.Update is { } update && option.Changes.HasRolledBack(update.Id);
+        if (isRolledBack)
         {
             warning = $"Its update has already been rolled back. {warning}";
         }
@@ -53,6 +54,7 @@ internal static class RestorePointViews
             Note = NoteOf(option),
             Holds = option.ListHolds(now),
             RewindsServer = option.RewindsServer(),
+            AlreadyRolledBack = isRolledBack,
             LastChange = option.Changes.Last,
             RemovalWarning = PointRemovals.Warning(option, all, guest),
             RemovalObstacle = PointRemovals.Obstacle(option, guest)?.Message,

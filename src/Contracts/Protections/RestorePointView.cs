@@ -34,6 +34,9 @@ public sealed record RestorePointView(
     /// <summary>Identifies the guest's newest update, revert or rollback. Send it with a rollback, to confirm only this state.</summary>
     public string? LastChange { get; init; }
 
+    /// <summary>True when its update has been rolled back already, so that going back again would only discard newer data.</summary>
+    public bool AlreadyRolledBack { get; init; }
+
     /// <summary>What its removal costs, for the person who decides.</summary>
     public string? RemovalWarning { get; init; }
 

@@ -145,6 +145,13 @@ internal static class RollbackCommand
     /// <summary>Asks for consent, rolls back or restores, and waits for the result.</summary>
     internal static async Task<string> GoBack(Invocation call, string name, RestorePointView point)
     {
+        // A script that retries would otherwise discard what was written after its first try.
+        if (point.AlreadyRolledBack && point.Kind is "snapshot" && call.Parsed.GetValue(Consent.Yes))
+        {
+            throw new CtlFailure(
+                $"{name} has already been rolled back. To roll it back again and lose what was written since, run this without --yes.");
+        }
+
         foreach (var line in Warning(point))
         {
             await Console.Error.WriteLineAsync(line);

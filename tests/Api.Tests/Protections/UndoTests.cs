@@ -78,8 +78,12 @@ public sealed class UndoTests(OwnFleet own) : IClassFixture<OwnFleet>
 
         (await fleet.Admin.PostJson("/api/rollbacks", confirmed)).IsProblem(409, "already-undone");
         (await fleet.Admin.PostJson("/api/rollbacks", unconfirmed)).IsProblem(409, "already-undone");
-        Assert.Matches("(?s)has already been rolled back.*shop is rolled back", await fleet.Ctl("rollback", "shop", "--yes"));
-        Assert.Equal(2, (await Read("rollbacks?agent_id=shop")).AsArray().Count);
+        Assert.Contains("run this without --yes", await fleet.Ctl("rollback", "shop", "--yes"));
+        Assert.Single((await Read("rollbacks?agent_id=shop")).AsArray());
+
+        var shownAgain = (await Read("agents/shop/restore-points"))[0]!;
+        Assert.StartsWith("Its update has already been rolled back", $"{shownAgain["warning"]}");
+        (await fleet.Admin.PostJson("/api/rollbacks", confirmed with { last_change = $"{shownAgain["last_change"]}" })).Is(202);
     }
 
     [Fact]

@@ -53,6 +53,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         var confirmed = new JsonObject { ["agent_id"] = $"{vmid}", ["to"] = $"{point["name"]}", ["last_change"] = lastChange };
         Assert.Contains("is rolled back", await lab.Ctl("rollback", $"{vmid}", "--yes"));
         var (_, refusal) = await lab.Server.Send(HttpMethod.Post, "/api/rollbacks", confirmed);
+        Assert.Contains("has already been rolled back", await lab.Ctl("rollback", $"{vmid}", "--yes"));
         Assert.Equal(("already-undone", 1), ($"{refusal!["code"]}", lab.Tasks("vzrollback", vmid)));
     }
 
@@ -74,7 +75,9 @@ public sealed class RollbackTests(ProtectionLab lab)
         // The server refuses it once it has the node's next report, and the agent until then.
         if (answer!["code"] is null)
         {
-            await lab.Ends(Task.FromResult($"{answer["operation_id"]}"), "guest-changed");
+            var ended = await lab.Server.Until(
+                () => lab.Server.Get($"/api/operations/{answer["id"]}"), task => task["completed_at"] is not null, "the rollback's end");
+            Assert.Equal("guest-changed", $"{ended["failure"]?["code"]}");
         }
         else
         {
