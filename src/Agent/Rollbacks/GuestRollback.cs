@@ -39,10 +39,25 @@ internal sealed class GuestRollback(PveGuest guest, JobSteps steps)
     /// Shuts the guest down for <see cref="FindLastObstacle"/>. Its programs get to save their data, because the rollback may still be
     /// refused, and the guest is then started again.
     /// </summary>
-    public async Task ShutDown()
+    /// <param name="attempt">Counts the calls after a refusal. A restarted agent waits for the command of the same attempt.</param>
+    /// <param name="mayBegin">Asked just before the command, and not again once that has been started.</param>
+    /// <exception cref="StepException">The command has failed.</exception>
+    public async Task ShutDown(int attempt, Func<Task<bool>> mayBegin)
     {
-        await steps.Once(StoppedEarly, string.Empty);
-        await guest.Run("shutdown", "--timeout", "60", "--forceStop", "1");
+        var problem = await steps.Command($"shutdown{attempt}", async _ =>
+        {
+            if (!await mayBegin())
+            {
+                return null;
+            }
+
+            await steps.Once(StoppedEarly, string.Empty);
+            return await guest.Command("shutdown", ["--timeout", "60", "--forceStop", "1"]);
+        });
+        if (problem is not null)
+        {
+            throw new StepException($"the guest did not shut down: {problem}");
+        }
     }
 
     /// <summary>Does it, and says how it went.</summary>

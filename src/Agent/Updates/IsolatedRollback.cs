@@ -80,20 +80,17 @@ internal sealed class IsolatedRollback(ProtectedUpdate update, GuestIsolation is
     private async Task<string?> StopBehindFilter(DateTimeOffset by)
     {
         string? breach = null;
-        await new GuestLock(guest).WhenFree(by - guest.Node.Clock.GetUtcNow(), async () =>
+        var attempt = 0;
+        await new GuestLock(guest).WhenFree(by - guest.Node.Clock.GetUtcNow(), () => rollback.ShutDown(++attempt, async () =>
         {
-            if (journal.Has(Stopping) && await guest.IsStoppedSoon())
-            {
-                return;
-            }
-
             breach = await isolation.FindBreach();
             if (breach is null)
             {
                 await journal.Once(Stopping, string.Empty);
-                await rollback.ShutDown();
             }
-        });
+
+            return breach is null;
+        }));
         return breach ?? await isolation.FindBreachAfterStop();
     }
 

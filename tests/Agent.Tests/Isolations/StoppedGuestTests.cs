@@ -49,13 +49,24 @@ public sealed class StoppedGuestTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restarted_agent_neither_inspects_nor_shuts_down_a_guest_whose_shutdown_has_begun()
+    {
+        var rollback = host.PrepareRollback(host.NewJob(allowed: TimeSpan.FromSeconds(20)));
+        await rollback.ShutDown(attempt: 1, mayBegin: () => Task.FromResult(true));
+
+        await rollback.ShutDown(attempt: 1, mayBegin: () => throw new InvalidOperationException());
+
+        Assert.Equal("shutdown\n", host.Files.Read("pct.calls"));
+    }
+
+    [Fact]
     public async Task It_is_started_again_after_a_backup_that_has_outlasted_the_time_for_its_rollback()
     {
         var job = host.NewJob(allowed: TimeSpan.FromSeconds(20));
         var rollback = host.PrepareRollback(job);
         rollback.FindLastObstacle = async () =>
         {
-            await rollback.ShutDown();
+            await rollback.ShutDown(attempt: 1, mayBegin: () => Task.FromResult(true));
             return null;
         };
         host.Once("before-rollback", RollbackHost.BackupBegins);
