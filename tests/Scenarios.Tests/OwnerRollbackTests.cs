@@ -2,7 +2,6 @@ using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Protections;
 using NannyOrleans.Domain.Schedules;
-using NannyOrleans.Domain.Updates;
 using NannyOrleans.Grains.Compliance;
 using NannyOrleans.Grains.Exceptions;
 using NannyOrleans.Grains.Operations;

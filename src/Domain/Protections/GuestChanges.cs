@@ -85,7 +85,16 @@ public sealed class GuestChanges(IEnumerable<OperationRecord> tasks, IEnumerable
                 || (changes.FirstOrDefault() is { Work: WorkKind.Rollback } last && last.CreatedAt >= option.Point.At);
         }
 
-        return new UndoChoices(update, ledger).IsUndone || HasRolledBack(update.Id);
+        return new UndoChoices(update, ledger).IsUndone || HasRolledBack(update.Id) || HasReverted(update);
+    }
+
+    // History has a revert a moment before the ledger does.
+    private bool HasReverted(OperationRecord update)
+    {
+        var reverts = changes.Where(task => task.Work is WorkKind.Revert && task.Status is OperationStatus.Succeeded)
+            .Where(task => task.Follows == update.Id);
+        string[] reverted = [.. reverts.SelectMany(HistoryTasks.ListNames)];
+        return reverted is not [] && UndoChoices.AreAllOf(update, reverted);
     }
 
     private sealed record Change(string Id, DateTimeOffset At);

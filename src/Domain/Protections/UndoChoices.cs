@@ -19,8 +19,7 @@ public sealed class UndoChoices(OperationRecord update, MachineUpdates ledger)
             var outcomes = UpdateLedger.LaterOutcomes(ledger)
                 .Where(recorded => recorded.Update == update.Id && recorded.Outcome is UpdateOutcome.RolledBack).ToArray();
             var undone = outcomes.SelectMany(recorded => recorded.Missing ?? []).Select(item => item.Name);
-            var left = (update.Findings?.Packages ?? []).Where(package => package.From is not null).Select(package => package.Name);
-            return update.Evidence is { RolledBack: true } || (outcomes is not [] && !left.Except(undone).Any());
+            return update.Evidence is { RolledBack: true } || (outcomes is not [] && AreAllOf(update, undone));
         }
     }
 
@@ -71,4 +70,8 @@ public sealed class UndoChoices(OperationRecord update, MachineUpdates ledger)
 
         return found;
     }
+
+    /// <summary>True when the names include each package that an update has upgraded.</summary>
+    internal static bool AreAllOf(OperationRecord update, IEnumerable<string> names) =>
+        !(update.Findings?.Packages ?? []).Where(package => package.From is not null).Select(package => package.Name).Except(names).Any();
 }

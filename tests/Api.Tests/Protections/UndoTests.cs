@@ -96,6 +96,9 @@ public sealed class UndoTests(OwnFleet own) : IClassFixture<OwnFleet>
 
         var rollback = new { agent_id = "wiki", to = $"{point["name"]}", last_change = $"{point["last_change"]}" };
         (await fleet.Admin.PostJson("/api/rollbacks", rollback)).IsProblem(409, "already-undone");
+        (await fleet.Admin.PostJson("/api/rollbacks", new { rollback.agent_id, rollback.to })).IsProblem(409, "already-undone");
+        var ways = $"agents/wiki/undo?update={revert.update}";
+        await fleet.Until(() => Read(ways), undo => $"{undo}".Contains("already been undone"), "the ledger to know it");
         (await fleet.Admin.PostJson("/api/agents/wiki/revert", revert)).IsProblem(409, "already-undone");
         Assert.Single(reverts);
     }

@@ -64,7 +64,8 @@ public sealed class RollbackTests(ProtectionLab lab)
         var vmid = await lab.Guest();
         await lab.Ends(lab.Start(vmid), "probe-failed");
         var point = (await lab.Points(vmid, all => all.Count is 1))[0]!;
-        var confirmed = new JsonObject { ["agent_id"] = $"{vmid}", ["to"] = $"{point["name"]}", ["last_change"] = $"{point["last_change"]}" };
+        var lastChange = $"{point["last_change"]}";
+        var confirmed = new JsonObject { ["agent_id"] = $"{vmid}", ["to"] = $"{point["name"]}", ["last_change"] = lastChange };
         await Task.Delay(TimeSpan.FromSeconds(1), TestContext.Current.CancellationToken); // Proxmox VE's tasks have whole seconds
 
         await lab.Pct("rollback", $"{vmid}", $"{point["name"]}");
