@@ -108,7 +108,7 @@ public sealed class RegistryTests : IDisposable
         using var other = new CountingRegistry(withTls: true);
         using var machine = new ImageMachine(registry, client);
         machine.Write(".docker/config.json", config.Replace("HOST", secure.Host, StringComparison.Ordinal));
-        machine.Program("docker-credential-test", """echo '{"Username": "me", "Secret": "secret"}'""");
+        machine.Program("docker-credential-test", """cat >/dev/null; echo '{"Username": "me", "Secret": "secret"}'""");
         secure.Instead = request => request switch
         {
             { Path: "/v2/plain/manifests/1", Authorization: null } =>
