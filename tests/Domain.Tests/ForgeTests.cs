@@ -24,6 +24,10 @@ public sealed class ForgeTests
     [InlineData("""check_for_gh_release "shop" "acme/shop" "version/2031.5.6" """, "shop 2031.5.6")]
     [InlineData("""check_for_gh_release "shop" "acme/../../user" """, "shop")]
     [InlineData("""check_for_gh_release "../etc/shadow" "acme/shop" """, "")]
+    [InlineData("GH_INCLUDE_PRERELEASE=1 check_for_gh_release shop acme/shop", "shop https://github.com/acme/shop  (prereleases)")]
+    [InlineData("GITLAB_URL=https://git.example.org check_for_gl_release shop a/shop", "shop https://git.example.org/a/shop  (script)")]
+    [InlineData("export GITLAB_URL=http://10.0.0.1\ncheck_for_gl_release shop a/shop", "shop")]
+    [InlineData("CHANNEL=beta check_for_gh_release shop acme/shop", "shop")]
     [InlineData("""  #if check_for_gh_release "shop" "acme/shop"; then""", "")]
     [InlineData("check_for_gh_release tool a/b v1\ncheck_for_gh_release s-hop a/c v2", "s-hop 2, tool 1")]
     public void A_script_names_its_releases(string text, string parts)
@@ -37,6 +41,7 @@ public sealed class ForgeTests
     [InlineData("""{"tag_name":"v1.2.3"}""", null, "1.2.3")]
     [InlineData("""[{"tag_name":"3","prerelease":true},{"tag_name":"2","upcoming_release":true},{"tag_name":"1"}]""", null, "1")]
     [InlineData("""[{"tag_name":"app-v3"},{"tag_name":"web-v2.5"}]""", "web-v2", "web-v2.5")]
+    [InlineData("""[{"tag_name":"v1.9.5"},{"tag_name":"v2.0.0"},{"tag_name":"v2.0.0-rc1"}]""", "v", "2.0.0")]
     [InlineData("""{"tag_name":"shop@2.4"}""", null, "2.4")]
     [InlineData("""{"tag_name":"2/"}""", null, null)]
     [InlineData("""{"tag_name":"latest"}""", null, null)]
@@ -56,6 +61,46 @@ public sealed class ForgeTests
     [InlineData(Shop, null, "[{}]", null)]
     public void Tags_and_packages_have_a_newest_version_too(string repository, string? prefix, string answer, string? version) =>
         Assert.Equal(version, ReleaseLists.Newest(answer, new(repository, prefix) { IsOfTags = repository is Shop }).Value);
+
+    [Theory]
+    [InlineData("1.0.0-beta38 1.0.0-rc.1 1.0.0-dev9", "1.0.0-rc.1")]
+    [InlineData("1.0.0-rc.9 1.0.0-rc.10", "1.0.0-rc.10")]
+    [InlineData("1.0.0-rc.1 1.0.0", "1.0.0")]
+    public void A_script_that_takes_prereleases_gets_the_highest(string tags, string version)
+    {
+        var releases = tags.Split(' ').Select(tag => $$"""{"tag_name":"{{tag}}","prerelease":true}""");
+
+        Assert.Equal(version, ReleaseLists.Newest($"[{string.Join(',', releases)}]", new(Shop) { IncludesPrereleases = true }).Value);
+    }
+
+    [Theory]
+    [InlineData(null, "app-1")]
+    [InlineData("web-", "web-3")]
+    public void The_first_release_of_GitLab_is_its_latest(string? prefix, string version)
+    {
+        const string Answer = """[{"tag_name":"app-1"},{"tag_name":"web-2"},{"tag_name":"web-3"}]""";
+
+        Assert.Equal(version, ReleaseLists.Newest(Answer, new(Shop, prefix), isOfGitLab: true).Value);
+    }
+
+    [Theory]
+    [InlineData(PlatformFamily.Debian, "releases 2")]
+    [InlineData(PlatformFamily.Alpine, "packages ")]
+    [InlineData(PlatformFamily.Unknown, "not-followed ")]
+    public void A_guest_gets_the_answer_for_its_own_system(PlatformFamily family, string expected)
+    {
+        var bySystem = new Dictionary<PlatformFamily, ScriptReading>
+        {
+            [PlatformFamily.Debian] = new(HelperWay.Releases, [new("shop", new(Shop), null)], []),
+            [PlatformFamily.Alpine] = new(HelperWay.Packages, [], []),
+        };
+        var book = new ForgeBook().Take(Script, new() { Reading = new(HelperWay.NotFollowed, [], []) { BySystem = bySystem } }, Noon);
+        book = book.Take(Assert.Single(book.QuestionsOf(Script)).Key(), new("2"), Noon);
+
+        var facts = book.Answers([Script], new GuestSettings(), Noon).SelectSystem(family).ByAddress[Script].Script!;
+
+        Assert.Equal(expected, $"{facts.Way} {facts.Parts.SingleOrDefault()?.Newest}");
+    }
 
     [Fact]
     public void A_forge_whose_limit_is_used_up_gets_no_question_until_its_reset()

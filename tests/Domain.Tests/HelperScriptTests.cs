@@ -1,4 +1,5 @@
 using NannyOrleans.Domain.Forges;
+using NannyOrleans.Domain.Guests;
 
 namespace NannyOrleans.Domain.Tests;
 
@@ -85,6 +86,52 @@ public sealed class HelperScriptTests
     public void A_clone_of_the_application_has_its_commit_as_version(string installation, string expected) =>
         Assert.Equal(expected, Read("git pull", installation));
 
+    [Theory]
+    [InlineData("refresh_application", FetchShop, "not-followed")]
+    [InlineData("refresh", FetchShop, "not-followed")]
+    [InlineData("systemd-run --wait apt-get install shop", FromPackages, "not-followed")]
+    [InlineData("run_os_update", FetchShop, "not-followed")]
+    [InlineData(Upgrade + "refresh_application", FromPackages, "not-followed")]
+    [InlineData(Upgrade + "shopctl sync", FetchShop, "not-followed")]
+    [InlineData(Upgrade + "/opt/shop/shop-update", FromPackages, "not-followed")]
+    [InlineData(Upgrade, FromPackages + "deploy_application", "perhaps-packages")]
+    [InlineData(CheckShop + "refresh_plugins", FromPackages, "releases /root/.shop +/")]
+    [InlineData(Upgrade + "local old_version\nshopctl reload", FromPackages, "packages")]
+    [InlineData("apt_update_safe\nupgrade_packages_with_retry shop", FromPackages, "packages")]
+    public void An_unfamiliar_function_may_update_anything(string update, string installation, string expected) =>
+        Assert.Equal(expected, Read(update, installation));
+
+    [Fact]
+    public void A_script_with_a_function_for_each_system_is_read_for_each()
+    {
+        var script = new HelperScript(
+            $"update_deb_based() {{\n{CheckShop}}}\nupdate_alpine() {{\napk -U upgrade\n}}\nupdate_script() {{\nrun_os_update\n}}", "shop");
+
+        var reading = script.Read($"setup_deb_based() {{\n{FetchShop}\n}}\nsetup_alpine() {{\napk add shop\n}}\nrun_os_setup");
+
+        Assert.True(script.NeedsInstallation);
+        Assert.Equal("not-followed", reading.Way);
+        Assert.Equal(
+            [(PlatformFamily.Debian, "releases"), (PlatformFamily.Alpine, "packages")],
+            reading.BySystem!.Select(system => (system.Key, system.Value.Way)));
+    }
+
+    [Theory]
+    [InlineData("$STD su - shop -s /bin/bash -c \"pip install -r needs.txt\"", "su")]
+    [InlineData("if su -c 'git pull' shop | grep -q Already; then\nexit\nfi", "su")]
+    [InlineData("$STD runuser -u shop -- make", null)]
+    [InlineData("msg_warn 'Retry with su shop'", null)]
+    public void A_login_session_is_noted_for_the_isolation(string command, string? expected) =>
+        Assert.Equal(expected, Script(CheckShop + command).Read(installation: null).SessionCommand);
+
+    [Theory]
+    [InlineData("alpine-shop", "shop")]
+    [InlineData("shop-v5", "shop")]
+    [InlineData("alpine", null)]
+    [InlineData("shop", null)]
+    public void A_removed_script_may_have_a_successor(string name, string? successor) => Assert.Equal(
+        successor is null ? null : $"https://a.example/ct/{successor}.sh", HelperScript.FindSuccessor($"https://a.example/ct/{name}.sh"));
+
     [Fact]
     public void A_package_that_is_named_as_the_directory_of_the_installation_is_the_application()
     {
@@ -108,7 +155,7 @@ public sealed class HelperScriptTests
     [Fact]
     public void A_script_that_was_withdrawn_or_always_asks_is_known_as_that()
     {
-        var withdrawn = new HelperScript("msg_error 'It is gone.'\nexit 1\n", "shop").Read(installation: null);
+        var withdrawn = new HelperScript("source \"$library\"\nmsg_error 'It is gone.'\nexit 1\n", "shop").Read(installation: null);
 
         Assert.Equal(("no-update", "It says: \"It is gone.\""), (withdrawn.Way, withdrawn.Note));
         Assert.Equal("asks-question", Read("read -r -p 'Sure? ' answer\nsh x", FromPackages));

@@ -49,6 +49,26 @@ public sealed class IsolationTests
         Assert.Contains(expected ?? "", obstacle ?? "");
     }
 
+    [Theory]
+    [InlineData("su shop -c 'git pull'", "su")]
+    [InlineData("cd /opt && /bin/su - shop -c up", "su")]
+    [InlineData("runuser -l shop -c up", "runuser")]
+    [InlineData("sudo -u shop -i up", "sudo")]
+    [InlineData("sh -c 'systemd-run --wait up'", "systemd-run")]
+    [InlineData("runuser -u shop -- ls -l /opt", null)]
+    [InlineData("sudo -u shop sed -i s/a/b/ file", null)]
+    [InlineData("echo 'then run su shop'", null)]
+    public void An_update_command_that_would_leave_its_control_group_is_run_live(string command, string? program)
+    {
+        var obstacle = IsolationSafety.FindEscapingCommand([new("shop") { UpdateCommand = command }]);
+
+        Assert.Equal(program is null ? null : $"the update of shop runs {program}, whose downloads would be cut off too", obstacle);
+    }
+
+    [Fact]
+    public void So_is_such_a_helper_script() => Assert.Contains(
+        "runs su", IsolationSafety.FindEscapingCommand([new("shop") { Script = new("releases", [], []) { SessionCommand = "su" } }]));
+
     [Fact]
     public void An_interface_that_the_guest_does_not_confirm_is_an_obstacle() =>
         Assert.Contains("eth1", Survey("").FindObstacle(["eth0", "eth1"], runsCommand: false));

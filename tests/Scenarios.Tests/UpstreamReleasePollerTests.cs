@@ -129,6 +129,49 @@ public sealed class UpstreamReleasePollerTests
         Assert.Equal(["/repos/acme/shop/git/matching-refs/tags/v"], forge.Requests.Select(request => request.Path));
     }
 
+    [Theory]
+    [InlineData("v1", "1.9.5", 1)]
+    [InlineData("web-", "web-2.0", 2)]
+    public async Task The_list_of_releases_is_only_read_if_the_latest_has_another_prefix(string prefix, string version, int requests)
+    {
+        const string List = """[{"tag_name":"web-1.9"},{"tag_name":"web-2.0"},{"tag_name":"v1.10"}]""";
+        using var forge = new CountingRegistry
+        {
+            Instead = request => new(200, request.Path.EndsWith("/latest", StringComparison.Ordinal) ? """{"tag_name":"v1.9.5"}""" : List),
+        };
+
+        var reply = await new ForgeClient(new() { GitHubUrl = forge.Address }, new FakeTimeProvider())
+            .Ask(new("https://github.com/acme/shop", prefix), TestContext.Current.CancellationToken);
+
+        Assert.Equal((version, requests), (reply.Version, forge.Requests.Count()));
+    }
+
+    [Fact]
+    public async Task A_forge_that_only_a_script_names_is_not_asked_without_permission()
+    {
+        using var forge = new CountingRegistry { Instead = Answer };
+        var question = new ForgeQuestion($"{forge.Address}/acme/shop") { IsOnScriptsOwnForge = true };
+
+        Assert.Contains("NANNY_Forges__ScriptServers", (await Ask(new())).Problem, StringComparison.Ordinal);
+        Assert.Empty(forge.Requests);
+        Assert.Equal("2.0", (await Ask(new() { ScriptServers = forge.Address })).Version);
+
+        Task<ForgeReply> Ask(ForgeOptions options) =>
+            new ForgeClient(options, new FakeTimeProvider()).Ask(question, TestContext.Current.CancellationToken);
+    }
+
+    [Fact]
+    public async Task A_removed_Alpine_script_is_read_under_its_new_name()
+    {
+        const string Script = "#!/bin/bash\nupdate_script() {\ncheck_for_gh_release shop acme/shop\n}";
+        using var raw = new CountingRegistry { Instead = request => request.Path is "/ct/shop.sh" ? new(200, Script) : new(404, "") };
+
+        var reply = await new ForgeClient(new() { ScriptServers = raw.Address }, new FakeTimeProvider())
+            .ReadScript($"{raw.Address}/ct/alpine-shop.sh", TestContext.Current.CancellationToken);
+
+        Assert.Equal(HelperWay.Releases, reply.Reading?.Way);
+    }
+
     private static RegistryAnswer? Answer(RegistryRequest request) => request.Path switch
     {
         "/ct/shop.sh" => new(200, "#!/bin/bash\nif check_for_gh_release \"Shop\" \"acme/shop\"; then\n"),

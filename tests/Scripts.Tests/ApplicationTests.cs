@@ -185,10 +185,10 @@ public sealed class ApplicationTests
         await using var machine = await WithHelper("echo 5.1 >/root/.other; echo Done");
         Assert.Equal("""[] [] ["application:wiki"]""", Lists(await Run(machine, [NoNewest])));
 
-        machine.Write("/srv/wiki.sh", "echo 'API rate limit exceeded'; exit 22");
+        machine.Write("/srv/wiki.sh", "echo '  ✖️  No requests are left'; exit 22");
         var limited = await Run(machine, [Newer]);
         Assert.Equal("""[] ["application:wiki"] []""", Lists(limited));
-        Assert.Contains("limit of requests", $"{limited["error"]!["message"]}", StringComparison.Ordinal);
+        Assert.Contains("“No requests are left”. Check the guest's DNS", $"{limited["error"]!["message"]}", StringComparison.Ordinal);
 
         static string Lists(JsonNode result) =>
             string.Join(' ', ((string[])["packages", "failed", "tried"]).Select(list => result[list]!.ToJsonString()));
@@ -238,9 +238,8 @@ public sealed class ApplicationTests
     [Theory]
     [InlineData("echo Looking", Newer, "not-updated", "^(?!.*Looking).*still at 1.0.*task's output")]
     [InlineData("", NoNewest, "not-updated", "could not be downloaded", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("echo 'No Wiki Installation Found!'", NoNewest, "not-updated", "no installation", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("echo 'API rate limit exceeded'", Newer, "not-updated", "no answer from the forge",
-        Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("printf '\\r\\033[K  ✖️  \\033[31mOn hold\\033[m\\n ✘ Ask us.\\n'", NoNewest, "not-updated", "reported: “On hold. Ask us”")]
+    [InlineData("echo 'curl: (22) error: 404'", Newer, "not-updated", "no longer exists", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("echo 'User exited script'", NoNewest, "not-updated", "no silent mode", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("echo Running; exit 75", Newer, "application-needs-person", "by hand", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("echo Running; exit 3", NoNewest, "application-failed", "exit code 3", Traits = [TestSize.Trait, TestSize.Long])]
@@ -286,6 +285,59 @@ public sealed class ApplicationTests
         Assert.Contains("/opt/saved", $"{refused["reason"]}", StringComparison.Ordinal);
         await machine.Succeed("mv /opt/saved /srv");
         Assert.Equal(("1.0 2.0", "today"), (Change(await Run(machine, [Newer])), machine.Read("/srv/pages")));
+    }
+
+    [Fact]
+    public async Task The_owners_unfinished_update_is_due_and_a_warning_does_not_spoil_its_success()
+    {
+        await using var machine = await WithHelper("echo 'The API rate limit is reached, so the website was read'; rm ~/.my-wiki.pending");
+        machine.Write("/root/.my-wiki", "2.0\n");
+        machine.Write("/root/.my-wiki.pending", "");
+        Assert.Equal("unknown", State(await Run(machine, [Newer], "--dry-run")));
+
+        machine.Write("/root/.my-wiki.pending", "1.0");
+        Assert.Equal("1.0 2.0", Change(await Run(machine, [Newer], "--dry-run")));
+        var repeated = await Run(machine, [Newer]);
+
+        Assert.Equal("1.0 2.0 current []", $"{Change(repeated)} {State(repeated)} {repeated["warnings"]!.ToJsonString()}");
+    }
+
+    [Fact]
+    public async Task An_advisory_with_steps_holds_the_update_until_the_owner_has_confirmed_it()
+    {
+        await using var machine = await WithAdvisories("""
+            [{"pr_number":7,"pr_url":"https://a.example/7","summary":"A “new” database","pre_update_steps":["Export it","Stop it."]}]
+            """);
+
+        var held = await Run(machine, [Newer]);
+        Assert.Equal("nothing advisory", $"{held["effect"]} {held["applications"]![0]!["left_alone"]}");
+        Assert.Contains(
+            "A \"new\" database. Before updating: Export it. Stop it. (https://a.example/7)", $"{held["notices"]![0]!["message"]}");
+
+        machine.Write("/srv/advisories", "[]"); // it has expired
+        Assert.Equal("nothing", $"{(await Run(machine, [Newer]))["effect"]}");
+
+        machine.Write("/usr/local/community-scripts/breaking-changes.seen", "7\n");
+        Assert.Equal("1.0 2.0", Change(await Run(machine, [Newer])));
+    }
+
+    [Theory]
+    [InlineData("""[{"pr_number":7,"summary":"Wait for 2.1","action":"block"}]""", 200, "advisory update-held", "blocked.*Wait for 2.1")]
+    [InlineData("""[{"pr_number":7,"summary":"A new port","pre_update_steps":[]}]""", 200, " advisory", "A new port")]
+    [InlineData("""[{"text":"A new format"}]""", 200, "advisories-unknown update-held", "could not read")]
+    [InlineData("<html>", 200, "advisories-unknown update-held", "could not read", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("[]", 503, "advisories-unknown update-held", "could not read", Traits = [TestSize.Trait, TestSize.Long])]
+    [InlineData("<html>", 404, " ", "^$", Traits = [TestSize.Trait, TestSize.Long])]
+    public async Task Other_advisories_are_reported_and_an_unreadable_answer_is_no_permission(
+        string answer, int status, string codes, string words)
+    {
+        await using var machine = await WithAdvisories(answer, status);
+
+        var result = await Run(machine, [Newer]);
+
+        Assert.Equal(codes, $"{result["applications"]![0]!["left_alone"]} {result["notices"]?[0]!["code"]}");
+        Assert.Matches(words, $"{result["notices"]?[0]!["message"]}");
+        Assert.Equal(codes.StartsWith(' ') ? "2.0\n" : "1.0\n", machine.Read("/root/.my-wiki"));
     }
 
     [Fact]
@@ -411,6 +463,21 @@ public sealed class ApplicationTests
         machine.Write("/root/.my-wiki", "1.0\n");
         machine.Write("/srv/wiki.sh", script);
         machine.Write("/usr/bin/curl", "#!/bin/sh\ncat /srv/wiki.sh\n");
+        await machine.Succeed("chmod 755 /usr/bin/curl");
+        return machine;
+    }
+
+    private static async Task<DebianMachine> WithAdvisories(string answer, int status = 200)
+    {
+        var machine = await WithHelper("echo 2.0 >~/.my-wiki");
+        machine.Write("/usr/bin/update", $"export SCRIPT_SLUG=\"wiki\"\n{Entry}");
+        machine.Write("/srv/advisories", answer);
+        machine.Write("/usr/bin/curl", $$"""
+            #!/bin/sh
+            case $* in *breaking-changes?slug=wiki) ;; *) exec cat /srv/wiki.sh ;; esac
+            until [ "$1" = -o ]; do shift; done
+            cp /srv/advisories "$2" && printf {{status}}
+            """);
         await machine.Succeed("chmod 755 /usr/bin/curl");
         return machine;
     }

@@ -16,7 +16,7 @@ public sealed class ReleasePlanTests
         await machine.Publish("debian", "Debian", "bookworm", new Package("dovecot-core", "2.3.1"));
         await machine.Publish("vendor", "Vendor", "bookworm");
         machine.Debian.Write("/etc/apt/sources.list.d/vendor.list", "deb [trusted=yes] copy:/srv/vendor bookworm main\n");
-        machine.Debian.Write("/usr/bin/update", Helper.Replace("NAME", "odoo", StringComparison.Ordinal));
+        machine.Debian.Write("/usr/bin/update", Helper.Replace("NAME", "freepbx", StringComparison.Ordinal));
         var before = await machine.State();
 
         var plan = (await machine.Run("--dry-run", "NANNY_FETCH=1")).Succeeded();

@@ -115,7 +115,8 @@ internal sealed class IsolationSurvey(PveGuest guest, PatchJob job, HealthChecke
 
         var safety = new IsolationSafety(checks, await checker.Observer.ReadFacts(HealthScripts.ObserveIsolation(), ScriptSeconds));
         var obstacle = safety.FindObstacle(interfaces, runsCommand: job.Applications is not null)
-            ?? await FindRebootObstacle() ?? await FindSparedService([.. safety.Services, .. safety.Databases]);
+            ?? IsolationSafety.FindEscapingCommand(job.Applications ?? []) ?? await FindRebootObstacle()
+            ?? await FindSparedService([.. safety.Services, .. safety.Databases]);
         var group = obstacle is null ? await LocateUpdateGroup(safety) : null;
         if (obstacle is null && group is null)
         {

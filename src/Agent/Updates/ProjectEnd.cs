@@ -80,8 +80,13 @@ internal sealed record ProjectEnd(ProjectPlan Project, JobEnd End, JobReport Ins
             return Evidence.Repair?.Reverted ?? [];
         }
 
-        // A version that could not even be downloaded is not at fault.
+        // A version that could not even be downloaded is not at fault, and the filter may have refused the downloads of a failed command.
         var tried = Member("tried") is { } names ? LenientJson.Texts(names) : null;
+        if (tried is not null && Member("error") is not null && Evidence.Isolation?.Blocked is [_, ..])
+        {
+            tried = [];
+        }
+
         var undone = Project.Versions.Select(pin =>
         {
             var name = ProjectPlan.ItemOf(pin);

@@ -53,7 +53,7 @@ public sealed record ForgeReply(string? Version = null, IReadOnlyList<ScriptPart
 /// <summary>All that forges have said, by <see cref="ForgeQuestion.Key"/> or the address of a helper script.</summary>
 public sealed record ForgeBook
 {
-    /// <summary>The most scripts and repositories. The helper scripts' own project has about 600 and 400.</summary>
+    /// <summary>The most scripts and repositories. The helper scripts' own project has about 760 and 600.</summary>
     public const int MaxCount = 3000;
 
     private const string AgentTooOld = "The agent is too old to be told what its helper script does. Upgrade it.";
@@ -130,7 +130,8 @@ public sealed record ForgeBook
 
     /// <summary>Lists the questions that a helper script leads to, as far as it was read.</summary>
     public IEnumerable<ForgeQuestion> QuestionsOf(string script) =>
-        (ReadingOf(Entries.GetValueOrDefault(script))?.Parts ?? []).Select(part => part.Releases).OfType<ForgeQuestion>();
+        (ReadingOf(Entries.GetValueOrDefault(script))?.ListVariants() ?? []).SelectMany(reading => reading.Parts)
+            .Select(part => part.Releases).OfType<ForgeQuestion>().Distinct();
 
     /// <summary>Answers for the addresses of one job. What is no repository of its settings is its helper script.</summary>
     public ForgeAnswers Answers(IEnumerable<string> addresses, GuestSettings settings, DateTimeOffset now)
@@ -140,14 +141,7 @@ public sealed record ForgeBook
         ForgeAnswer AnswerFor(string address)
         {
             var isRepository = settings.Applications?.Any(application => application.Repository == address) is true;
-            if (isRepository)
-            {
-                return OfRepository(address, now);
-            }
-
-            var parts = Entries.GetValueOrDefault(address)?.Reading?.Parts ?? [];
-            var releases = parts.Select(part => part.Releases).OfType<ForgeQuestion>().FirstOrDefault();
-            return OfScript(address, now) with { Repository = releases?.Repository };
+            return isRepository ? OfRepository(address, now) : OfScript(address, now);
         }
     }
 
@@ -171,6 +165,15 @@ public sealed record ForgeBook
             return new(null, NotSaid);
         }
 
+        var answer = OfReading(reading, hasFacts: script.Value.Reading is not null, now);
+        return answer with
+        {
+            BySystem = reading.BySystem?.ToDictionary(system => system.Key, system => OfReading(system.Value, hasFacts: true, now)),
+        };
+    }
+
+    private ForgeAnswer OfReading(ScriptReading reading, bool hasFacts, DateTimeOffset now)
+    {
         var parts = new List<HelperPart>();
         string? problem = null;
         foreach (var part in reading.Parts)
@@ -186,17 +189,25 @@ public sealed record ForgeBook
             parts.Add(new(part.File, part.PlaceOfVersion(), newest.Value, part.Directory));
         }
 
-        var facts = script.Value.Reading is null ? null : new HelperScriptFacts(reading.Way, parts, reading.Extras, reading.Note);
+        var answer = new ForgeAnswer(null, null);
+        if (hasFacts)
+        {
+            answer = answer with
+            {
+                Script = new(reading.Way, parts, reading.Extras, reading.Note) { SessionCommand = reading.SessionCommand },
+                Repository = reading.Parts.Select(part => part.Releases).OfType<ForgeQuestion>().FirstOrDefault()?.Repository,
+            };
+        }
 
         // An older agent only passes on the versions of files in /root, and takes the first for the application's.
         var isPlain = reading is { Way: HelperWay.Releases, Extras: [], Parts: [_, ..] } && reading.Parts.All(part => part.Place is null);
         if (problem is null && isPlain)
         {
-            return new([.. parts.Select(part => new NewestVersion(part.Newest!, part.Name))], null) { Script = facts };
+            return answer with { Newest = [.. parts.Select(part => new NewestVersion(part.Newest!, part.Name))] };
         }
 
-        var isFollowed = facts is { Way: not HelperWay.NotFollowed };
-        return new(null, problem ?? (isFollowed ? AgentTooOld : NotSaid)) { Script = facts };
+        var isFollowed = hasFacts && reading.Way is not HelperWay.NotFollowed;
+        return answer with { WhyNoNewest = problem ?? (isFollowed ? AgentTooOld : NotSaid) };
     }
 
     private Outcome<string> NewestOf(ScriptPart part, DateTimeOffset now)

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Protocol.Applications;
 
 namespace NannyOrleans.Domain.Forges;
@@ -17,29 +18,55 @@ public sealed partial class HelperScript
     private readonly bool isUnderstood;
     private readonly List<ScriptStep> steps;
     private readonly ScriptPart? application;
+    private readonly string? system;
+    private readonly Dictionary<PlatformFamily, HelperScript> bySystem = [];
 
     /// <summary>Reads a script.</summary>
     /// <param name="text">Its text.</param>
     /// <param name="name">Its name, without <c>.sh</c>.</param>
     public HelperScript(string text, string name)
+        : this(text, name, system: null)
     {
+    }
+
+    private HelperScript(string text, string name, string? system)
+    {
+        this.system = system;
         own = ScriptSteps.Letters(name.StartsWith("alpine-", StringComparison.Ordinal) ? name["alpine-".Length..] : name);
         ownDirectory = ScriptSteps.Letters(MissingDirectory().Match(text).Groups["name"].Value);
         sources = [.. Address().Matches(SourceLine().Match(text).Value).Select(address => address.Groups["repository"].Value)];
 
         var script = new ShellScript(text);
-        var hasUpdate = script.Commands.Any(command => command.Function is UpdateFunction);
+        if (system is not null)
+        {
+            script.Redirect(ScriptSystems.UpdateCall, $"update_{system}");
+        }
+
+        var hasUpdate = script.Defines(UpdateFunction);
         var outside = script.Commands.Where(command => command.Function is null).ToArray();
-        steps = hasUpdate ? ScriptSteps.Of(outside, script.RunBy(UpdateFunction)) : ScriptSteps.Of([], script.Commands);
+        var afterLibrary = script.Commands.Skip(Array.FindLastIndex(outside, command => command.Words[0] is "source") + 1);
+        steps = hasUpdate ? ScriptSteps.Of(outside, script.RunBy(UpdateFunction)) : ScriptSteps.Of([], afterLibrary);
 
         // A script that was withdrawn has no function any more. It prints why, and ends.
         var isWithdrawn = outside.Length == script.Commands.Count && outside is [.., { Words: ["exit", ..] }];
         isUnderstood = script.IsWhole && (hasUpdate || isWithdrawn);
         application = ApplicationAmong(steps);
+        if (system is null && steps.Exists(step => step.Command.Words is [ScriptSystems.UpdateCall]))
+        {
+            bySystem = ScriptSystems.Suffixes.Where(suffix => script.Defines($"update_{suffix.Value}"))
+                .ToDictionary(suffix => suffix.Key, suffix => new HelperScript(text, name, suffix.Value));
+        }
     }
 
     /// <summary>True when only the script that has installed the guest can tell where the application came from.</summary>
     public bool NeedsInstallation => isUnderstood && application is null && !Does(StepKind.Images);
+
+    /// <summary>The address that replaces that of a removed script: without <c>alpine-</c> or <c>-v2</c>. Null if it has neither.</summary>
+    public static string? FindSuccessor(string address)
+    {
+        var successor = FormerName().Replace(address, "/ct/${name}.sh");
+        return successor == address ? null : successor;
+    }
 
     /// <summary>The address of the script that installs the application; null when a script at this address has none.</summary>
     public static string? InstallationOf(string address) =>
@@ -62,18 +89,18 @@ public sealed partial class HelperScript
             extras = [new(HelperExtra.Always, IsUpdated: true)];
         }
 
-        return reading with { Parts = [.. parts.Take(MostParts)], Extras = extras };
+        return reading with
+        {
+            Parts = [.. parts.Take(MostParts)],
+            Extras = extras,
+            SessionCommand = steps.Select(step => SessionCommands.Find(step.Command.Text)).FirstOrDefault(command => command is not null),
+            BySystem = bySystem.Count is 0 ? null : bySystem.ToDictionary(pair => pair.Key, pair => pair.Value.Read(installation)),
+        };
     }
 
     private ScriptReading Judge(string? installation)
     {
         var asksQuestion = isUnderstood && steps.Any(step => step is { Kind: StepKind.Question, Command.Guards: [] });
-        var bringsProgram = steps.Any(step => step.BringsProgram);
-        if (application is not null && isUnderstood && !bringsProgram)
-        {
-            return new(HelperWay.NoUpdate, [application], [], Hint());
-        }
-
         if (application is not null)
         {
             var releases = OfReleases(application);
@@ -87,14 +114,15 @@ public sealed partial class HelperScript
 
         var (parts, rest) = Beside(null);
         var extras = rest.Select(step => ExtraOf(step.Command)).ToArray();
-        var installed = installation is null ? null : new ScriptInstallation(installation);
+        var installed = installation is null ? null : new ScriptInstallation(installation, system);
         var isOfPackages = isUnderstood && !asksQuestion && Does(StepKind.Packages) && !extras.Contains(null);
         if (isOfPackages && installed?.ExtrasBeside(parts) is { } ofInstallation)
         {
             return new(HelperWay.Packages, parts, [.. extras.OfType<HelperExtra>(), .. ofInstallation]);
         }
 
-        if (!isUnderstood || (bringsProgram && !asksQuestion))
+        var mayUpdate = steps.Any(step => step.BringsProgram) || Does(StepKind.Unfamiliar);
+        if (!isUnderstood || (mayUpdate && !asksQuestion))
         {
             return OfClone(installed) ?? new(HelperWay.NotFollowed, [], []);
         }
@@ -240,6 +268,9 @@ public sealed partial class HelperScript
 
     [GeneratedRegex("""/ct/(?<name>[\w.-]+)\.sh$""")]
     private static partial Regex ScriptAddress();
+
+    [GeneratedRegex("""/ct/(?:alpine-)?(?<name>[\w.-]+?)(?:-v[0-9]+)?\.sh$""")]
+    private static partial Regex FormerName();
 
     [GeneratedRegex("""^https://github\.com/(?<repository>[\w.-]+/[\w.-]+)/raw/""")]
     private static partial Regex GitHubFile();

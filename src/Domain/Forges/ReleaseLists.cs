@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
+using NannyOrleans.Protocol;
 
 namespace NannyOrleans.Domain.Forges;
 
@@ -16,24 +17,38 @@ public sealed record ForgeQuestion(string Repository, string? TagPrefix = null)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOfTags { get; init; }
 
+    /// <summary>True when prereleases count too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IncludesPrereleases { get; init; }
+
+    /// <summary>True when a helper script has named the server. A guest chooses its script, so that server needs permission.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOnScriptsOwnForge { get; init; }
+
     /// <summary>What it is remembered by. No forge tells upper from lower case in a repository's name.</summary>
-    public string Key() => $"{Repository.ToLowerInvariant()} {TagPrefix}{(IsOfTags ? " (tags)" : "")}".TrimEnd();
+    public string Key()
+    {
+        var kind = (IsOfTags ? " (tags)" : "") + (IncludesPrereleases ? " (prereleases)" : "") + (IsOnScriptsOwnForge ? " (script)" : "");
+        return $"{Repository.ToLowerInvariant()} {TagPrefix}{kind}".TrimEnd();
+    }
 }
 
 /// <summary>Reads what GitHub, GitLab, Forgejo and Gitea say of releases. Their answers have the same fields.</summary>
 public static partial class ReleaseLists
 {
     private const string Code = "forge-unreadable";
-    private static readonly string[] NotPublished = ["draft", "prerelease", "upcoming_release"];
 
-    /// <summary>Finds the version of the first published release in an answer, which is one release or a list of them.</summary>
-    public static Outcome<string> Newest(string answer, ForgeQuestion question)
+    /// <summary>
+    /// Finds the version that a helper script would install, in one release or a list of them. That is the latest release if it has the
+    /// tag prefix, and otherwise the highest version, because a fix for an older line may have been published last.
+    /// </summary>
+    public static Outcome<string> Newest(string answer, ForgeQuestion question, bool isOfGitLab = false)
     {
         string? tag;
         try
         {
             using var document = JsonDocument.Parse(answer);
-            tag = NewestName(document.RootElement, question);
+            tag = NewestName(document.RootElement, question, isOfGitLab);
         }
         catch (Exception failure) when (failure is JsonException or InvalidOperationException or KeyNotFoundException)
         {
@@ -64,7 +79,7 @@ public static partial class ReleaseLists
         return isVersion ? version : null;
     }
 
-    private static string? NewestName(JsonElement answer, ForgeQuestion question)
+    private static string? NewestName(JsonElement answer, ForgeQuestion question, bool isOfGitLab)
     {
         // As the helper scripts do: the first of all tags, or the highest of those with a prefix.
         if (question is { IsOfTags: true, TagPrefix: null })
@@ -75,24 +90,34 @@ public static partial class ReleaseLists
         if (question.IsOfTags)
         {
             return answer.EnumerateArray().Select(tag => tag.GetProperty("ref").GetString()).OfType<string>()
-                .MaxBy(name => Number().Replace(name, number => number.Value.PadLeft(20, '0')), StringComparer.Ordinal);
+                .MaxBy(ToDebianVersion, DebianVersion.Order);
         }
 
-        JsonElement[] releases = answer.ValueKind is JsonValueKind.Array ? [.. answer.EnumerateArray()] : [answer];
         var prefix = question.TagPrefix ?? string.Empty;
-        return releases.Select(PublishedTag).OfType<string>().FirstOrDefault(name => name.StartsWith(prefix, StringComparison.Ordinal));
+        JsonElement[] releases = answer.ValueKind is JsonValueKind.Array ? [.. answer.EnumerateArray()] : [answer];
+        var tags = releases.Where(release => Counts(release, question)).Select(release => release.GetProperty("tag_name").GetString())
+            .OfType<string>().ToArray();
+        var fitting = tags.Where(tag => tag.StartsWith(prefix, StringComparison.Ordinal)).ToArray();
+
+        // GitLab marks no release. The first of its list is the latest.
+        var isFirstLatest = isOfGitLab && !question.IncludesPrereleases && fitting is [var first, ..] && first == tags[0];
+        return isFirstLatest ? tags[0] : fitting.MaxBy(ToDebianVersion, DebianVersion.Order);
     }
 
-    private static string? PublishedTag(JsonElement release)
+    private static bool Counts(JsonElement release, ForgeQuestion question)
     {
-        if (NotPublished.Any(name => release.TryGetProperty(name, out var flag) && flag.ValueKind is JsonValueKind.True))
-        {
-            return null;
-        }
+        return !IsSet("draft") && (question.IncludesPrereleases || !(IsSet("prerelease") || IsSet("upcoming_release")));
 
-        return release.TryGetProperty("tag_name", out var tag) ? tag.GetString() : null;
+        bool IsSet(string name) => release.TryGetProperty(name, out var flag) && flag.ValueKind is JsonValueKind.True;
     }
 
-    [GeneratedRegex("[0-9]+")]
-    private static partial Regex Number();
+    // A tilde sorts before the end of a version, and the labels from alpha to rc are in alphabetical order.
+    private static string ToDebianVersion(string tag)
+    {
+        var version = string.Concat(tag.SkipWhile(letter => !char.IsAsciiDigit(letter))).ToLowerInvariant();
+        return PrereleaseLabel().Replace(version, label => label.Groups["label"].Value is "dev" ? "~~" : $"~{label.Groups["label"].Value}");
+    }
+
+    [GeneratedRegex("[-._+]?(?<label>dev|alpha|beta|pre|rc)(?:view)?[-._]?")]
+    private static partial Regex PrereleaseLabel();
 }

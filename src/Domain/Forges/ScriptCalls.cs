@@ -8,6 +8,8 @@ namespace NannyOrleans.Domain.Forges;
 internal sealed partial class ScriptCalls(IReadOnlyDictionary<string, string> variables)
 {
     private const int LongestValue = 200;
+    private const string GitLabAddress = "GITLAB_URL";
+    private const string WithPrereleases = "GH_INCLUDE_PRERELEASE";
 
     // These come with each environment of Python or Node.js.
     private static readonly string[] Tools = ["pip", "setuptools", "wheel", "npm", "pnpm", "yarn", "corepack"];
@@ -22,7 +24,10 @@ internal sealed partial class ScriptCalls(IReadOnlyDictionary<string, string> va
     ];
 
     /// <summary>The part of a call such as <c>check_for_gh_release</c>; null without a sound name.</summary>
-    public ScriptPart? OfRelease(string function, string[] words)
+    /// <param name="function">The function.</param>
+    /// <param name="words">Its arguments.</param>
+    /// <param name="environment">The variables that are set for this call alone.</param>
+    public ScriptPart? OfRelease(string function, string[] words, Dictionary<string, string> environment)
     {
         string?[] arguments = [.. words.Select(Value), "", "", "", "", ""];
         var file = arguments[0]?.Replace(" ", "", StringComparison.Ordinal).ToLowerInvariant();
@@ -38,7 +43,7 @@ internal sealed partial class ScriptCalls(IReadOnlyDictionary<string, string> va
         {
             "gh" => ForgeQuestion.GitHub,
             "codeberg" when !isOfTags => "codeberg.org",
-            "gl" when !isOfTags => "gitlab.com",
+            "gl" when !isOfTags => FindGitLab(ReadSetting(GitLabAddress, environment)),
             _ => null,
         };
         var (pin, prefix, directory) = (isCheck, isOfTags) switch
@@ -56,7 +61,9 @@ internal sealed partial class ScriptCalls(IReadOnlyDictionary<string, string> va
         }
 
         part = part with { Source = repository };
-        if (pin is null || prefix is null || !TagPrefix().IsMatch(prefix))
+        var prereleases = ReadSetting(WithPrereleases, environment);
+        var hasOtherSetting = isCheck && environment.Keys.Except([GitLabAddress, WithPrereleases]).Any();
+        if (pin is null || prefix is null || prereleases is null || hasOtherSetting || !TagPrefix().IsMatch(prefix))
         {
             return part;
         }
@@ -66,7 +73,13 @@ internal sealed partial class ScriptCalls(IReadOnlyDictionary<string, string> va
             return part with { Pinned = ReleaseLists.VersionOf(pin) };
         }
 
-        return part with { Releases = new($"https://{host}/{repository}", prefix is "" ? null : prefix) { IsOfTags = isOfTags } };
+        var question = new ForgeQuestion($"https://{host}/{repository}", prefix is "" ? null : prefix)
+        {
+            IsOfTags = isOfTags,
+            IncludesPrereleases = prereleases is "1" && !isOfTags,
+            IsOnScriptsOwnForge = host is not (ForgeQuestion.GitHub or "codeberg.org" or "gitlab.com"),
+        };
+        return part with { Releases = question };
     }
 
     /// <summary>The part of a test that compares a version file with what GitHub has answered, and the variable with that answer.</summary>
@@ -141,6 +154,20 @@ internal sealed partial class ScriptCalls(IReadOnlyDictionary<string, string> va
 
     private static bool IsPlain(string text) => text.Length <= LongestValue && !text.AsSpan().ContainsAny('$', '`');
 
+    private static string? FindGitLab(string? address)
+    {
+        if (address is "")
+        {
+            return "gitlab.com";
+        }
+
+        var host = Server().Match(address ?? string.Empty).Groups["host"];
+        return host.Success ? host.Value : null;
+    }
+
+    private string? ReadSetting(string name, Dictionary<string, string> environment) =>
+        Value(environment.GetValueOrDefault(name) ?? variables.GetValueOrDefault(name) ?? string.Empty);
+
     private bool IsAnswerOfPyPi(string word) =>
         variables.GetValueOrDefault(Variable().Match(word).Groups["name"].Value)?.Contains("/pypi/", StringComparison.Ordinal) is true;
 
@@ -153,6 +180,9 @@ internal sealed partial class ScriptCalls(IReadOnlyDictionary<string, string> va
 
     [GeneratedRegex("^(?:(?<check>check_for)|fetch_and_deploy)_(?<forge>[a-z]+)_(?:release|(?<tag>tag))$")]
     public static partial Regex ReleaseCall();
+
+    [GeneratedRegex("^https://(?<host>(?:[a-z0-9][a-z0-9-]{0,62}[.]){1,8}[a-z]{2,63})/?$")]
+    private static partial Regex Server();
 
     [GeneratedRegex("""\$(?:(?<name>[A-Za-z_]\w*)|\{(?<name>[A-Za-z_]\w*)(?::-(?<fallback>[\w.+/-]*))?\})""")]
     private static partial Regex Variable();

@@ -10,11 +10,18 @@ internal sealed partial class ScriptInstallation
 
     private readonly bool isWhole;
 
-    public ScriptInstallation(string text)
+    /// <param name="text">Its text.</param>
+    /// <param name="system">The suffix of its function for the guest's operating system; null if that is unknown.</param>
+    public ScriptInstallation(string text, string? system)
     {
         var script = new ShellScript(text);
+        if (system is not null)
+        {
+            script.Redirect(ScriptSystems.SetupCall, $"setup_{system}");
+        }
+
         isWhole = script.IsWhole;
-        Steps = ScriptSteps.Of([], script.Commands);
+        Steps = ScriptSteps.Of([], script.RunBy(function: null));
     }
 
     public IReadOnlyList<ScriptStep> Steps { get; }

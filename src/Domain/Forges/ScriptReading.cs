@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Protocol.Applications;
 
 namespace NannyOrleans.Domain.Forges;
@@ -34,7 +35,21 @@ public sealed record ScriptReading(
     IReadOnlyList<HelperExtra> Extras,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Note = null)
 {
+    /// <summary>See <see cref="HelperScriptFacts.SessionCommand"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SessionCommand { get; init; }
+
+    /// <summary>What it does instead on each operating system for which it has a function; null if it makes no difference.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<PlatformFamily, ScriptReading>? BySystem { get; init; }
+
+    /// <summary>Lists this reading and that of each operating system.</summary>
+    public IEnumerable<ScriptReading> ListVariants() => [this, .. BySystem?.Values ?? []];
+
     /// <summary>True when both say the same.</summary>
     public bool IsSameAs(ScriptReading other) =>
-        Way == other.Way && Note == other.Note && Parts.SequenceEqual(other.Parts) && Extras.SequenceEqual(other.Extras);
+        BySystem?.Count == other.BySystem?.Count && ListVariants().Zip(other.ListVariants()).All(pair => pair.First.Matches(pair.Second));
+
+    private bool Matches(ScriptReading other) => Way == other.Way && Note == other.Note && SessionCommand == other.SessionCommand
+        && Parts.SequenceEqual(other.Parts) && Extras.SequenceEqual(other.Extras);
 }

@@ -29,7 +29,10 @@ internal enum StepKind
     /// <summary>It installs its parts, whatever their versions are.</summary>
     Fetch,
 
-    /// <summary>It downloads or runs something of which nothing more is known.</summary>
+    /// <summary>It runs a program that we don't know, and nothing shows whether that updates anything.</summary>
+    Unfamiliar,
+
+    /// <summary>It downloads or updates something, or calls a function of the scripts' library that we don't know.</summary>
     Other,
 }
 
@@ -53,10 +56,6 @@ internal sealed partial class ScriptSteps
         "composer", "deb822_repo", "go", "hwaccel", "java", "mariadb_db", "mysql_db", "nodejs", "nonfree", "php", "postgresql_db", "ruby",
         "rust", "uv", "yq",
     ];
-
-    // Their arguments are texts and paths, whatever they say.
-    private static readonly string[] PlainCommands =
-        ["[", "[[", "test", "echo", "printf", "cat", "grep", "cd", "for", "ip", "systemctl", "service", "rc-service", "type", "which"];
 
     private readonly Dictionary<string, string> variables = [];
     private readonly ScriptCalls calls;
@@ -86,7 +85,7 @@ internal sealed partial class ScriptSteps
 
     private void Assign(string[] words)
     {
-        var own = words[0] is "local" or "export" or "readonly" or "declare" ? words[1..] : words;
+        var own = IsDeclaration(words) ? words[1..] : words;
         var assignments = own.Select(word => Assignment().Match(word)).ToArray();
         if (!assignments.All(assignment => assignment.Success))
         {
@@ -100,6 +99,8 @@ internal sealed partial class ScriptSteps
         }
     }
 
+    private static bool IsDeclaration(string[] words) => words[0] is "local" or "export" or "readonly" or "declare";
+
     // In silent mode a menu answers with its first entry.
     private bool IsNotChosen(ShellGuard guard)
     {
@@ -111,7 +112,7 @@ internal sealed partial class ScriptSteps
     private ScriptStep StepOf(ShellCommand command)
     {
         var words = WithoutPrefixes(command.Words);
-        if (words is [])
+        if (words is [] || words[0] == command.Called || IsDeclaration(command.Words))
         {
             return new(StepKind.Nothing, command, []);
         }
@@ -120,7 +121,7 @@ internal sealed partial class ScriptSteps
         string[] arguments = [.. words.Skip(1).Where(word => !Redirection().IsMatch(word))];
         if (ScriptCalls.ReleaseCall().Match(program) is { Success: true } call)
         {
-            var part = calls.OfRelease(program, arguments);
+            var part = calls.OfRelease(program, arguments, ReadAssignments(command.Words));
             return Naming(call.Groups["check"].Success ? StepKind.Check : StepKind.Fetch, command, part is null ? null : [part]);
         }
 
@@ -163,7 +164,8 @@ internal sealed partial class ScriptSteps
 
         if (program is "setup_meilisearch")
         {
-            return Naming(StepKind.Fetch, command, [calls.OfRelease("check_for_gh_release", ["meilisearch", "meilisearch/meilisearch"])!]);
+            var meilisearch = calls.OfRelease("check_for_gh_release", ["meilisearch", "meilisearch/meilisearch"], environment: []);
+            return Naming(StepKind.Fetch, command, [meilisearch!]);
         }
 
         return program is "pihole" && arguments is ["-up", ..] ? Naming(StepKind.Fetch, command, ScriptCalls.OfPiHole) : null;
@@ -187,25 +189,28 @@ internal sealed partial class ScriptSteps
             return PackageSetups.Contains(what) ? StepKind.Packages : OtherIf(!ToolSetups.Contains(what));
         }
 
-        if (PlainCommands.Contains(program) || program.StartsWith("msg_", StringComparison.Ordinal))
+        if (HarmlessCommands.Contains(program))
         {
             return StepKind.Nothing;
         }
 
         return program switch
         {
-            "read" when !command.IsInner && !command.Text.Contains("<<<", StringComparison.Ordinal) => StepKind.Question,
+            "read" => command.IsInner || command.Text.Contains("<<<", StringComparison.Ordinal) ? StepKind.Nothing : StepKind.Question,
             "apk" when arguments.Any(IsOtherRepository) => StepKind.Other,
             "apt" or "apt-get" or "apk" => arguments.Any(IsPackageVerb) ? StepKind.Packages : StepKind.Nothing,
-            _ when ContainerTool().IsMatch(program) => arguments.Any(IsImageVerb) ? StepKind.Images : StepKind.Nothing,
-            "git" => OtherIf(arguments.Any(word => word is "clone" or "pull" or "fetch")),
-            "source" or "." => OtherIf(arguments is [['<', ..] fetched, ..] && !fetched.Contains(".func", StringComparison.Ordinal)),
-            "bash" or "sh" or "su" => OtherIf(RunsOtherCode(program, arguments)),
+            _ when ContainerTool().IsMatch(program) => arguments.Any(IsImageVerb) ? StepKind.Images : StepKind.Unfamiliar,
+            "git" => arguments.Any(word => word is "clone" or "pull" or "fetch") ? StepKind.Other : StepKind.Unfamiliar,
+            "dpkg" when arguments is ["-s" or "-l" or "--compare-versions", ..] => StepKind.Nothing,
+            "upgrade_packages_with_retry" or "install_packages_with_retry" => StepKind.Packages,
+            "source" or "." when arguments is [['<', ..] fetched, ..] => OtherIf(!fetched.Contains(".func", StringComparison.Ordinal)),
+            "bash" or "sh" or "su" => RunsOtherCode(program, arguments) ? StepKind.Other : StepKind.Unfamiliar,
             "npm" or "pnpm" or "yarn" when arguments is ["up", ..] => StepKind.Other,
             "eval" or "npx" or "pipx" => StepKind.Other,
-            "make" or "composer" or "bundle" when arguments is ["install", ..] => StepKind.Nothing,
-            _ when Downloader().IsMatch(program) => OtherIf(IsOfProgram(command)),
-            _ => OtherIf(path.StartsWith("./", StringComparison.Ordinal) || Installer().IsMatch(program) || UpdatesItself(arguments)),
+            "make" or "composer" or "bundle" when arguments is ["install", ..] => StepKind.Unfamiliar,
+            "curl" or "wget" or "curl_with_retry" or "curl_download" => OtherIf(IsOfProgram(command)),
+            _ when LibraryFunction().IsMatch(path) || Installer().IsMatch(path) || UpdatesItself(arguments) => StepKind.Other,
+            _ => StepKind.Unfamiliar,
         };
     }
 
@@ -241,6 +246,17 @@ internal sealed partial class ScriptSteps
             || Of([], inner.Commands).Any(step => step.BringsProgram);
     }
 
+    private static Dictionary<string, string> ReadAssignments(string[] words)
+    {
+        var assignments = new Dictionary<string, string>();
+        foreach (var assignment in words.Select(word => Assignment().Match(word)).TakeWhile(assignment => assignment.Success))
+        {
+            assignments[assignment.Groups["name"].Value] = assignment.Groups["value"].Value;
+        }
+
+        return assignments;
+    }
+
     private static string[] WithoutPrefixes(string[] words)
     {
         var first = 0;
@@ -255,7 +271,7 @@ internal sealed partial class ScriptSteps
     [GeneratedRegex("""^(?<name>[A-Za-z_]\w*)=(?<value>.*)""", RegexOptions.Singleline)]
     private static partial Regex Assignment();
 
-    [GeneratedRegex("""^(?:\$STD|\$\{STD}|silent|sudo|runuser|env|exec|setsid|nohup|timeout|local|export|readonly|declare|-[\w-]*)$""")]
+    [GeneratedRegex("""^(?:\$STD|\$\{STD}|silent|sudo|runuser|env|exec|setsid|nohup|timeout|-[\w-]*)$""")]
     private static partial Regex Prefix();
 
     [GeneratedRegex("""^(?:[0-9&]?>|<(?!\())""")]
@@ -270,10 +286,11 @@ internal sealed partial class ScriptSteps
     [GeneratedRegex("^(?:docker|docker-compose|podman)$")]
     private static partial Regex ContainerTool();
 
-    [GeneratedRegex("^(?:wget|curl|curl_with_retry)$|download|^fetch_")]
-    private static partial Regex Downloader();
+    // Few programs have an underscore in their names.
+    [GeneratedRegex("^[a-z0-9]*_[a-z0-9_]+$")]
+    private static partial Regex LibraryFunction();
 
-    [GeneratedRegex("""\.(?:sh|bash|bin|run)$|(?i:updater|installer)""")]
+    [GeneratedRegex("""^\./|\.(?:sh|bash|bin|run)$|(?i:update|upgrade|installer|download)[^/]*$""")]
     private static partial Regex Installer();
 
     [GeneratedRegex("^(?:-up|-{0,2}(?:self-?)?(?:update|upgrade)|pull)$")]

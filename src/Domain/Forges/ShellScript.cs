@@ -13,6 +13,9 @@ internal sealed record ShellGuard(int Block, string Condition, bool IsElse = fal
 /// <param name="IsInner">True in a substitution, or in the condition of a loop: its output or input goes elsewhere.</param>
 internal sealed record ShellCommand(string[] Words, ShellGuard[] Guards, string? Function, bool IsInner)
 {
+    /// <summary>The script's own function that it calls, whose commands are listed too; null for none.</summary>
+    public string? Called { get; init; }
+
     public string Text => string.Join(' ', Words);
 }
 
@@ -46,23 +49,38 @@ internal sealed class ShellScript
 
     private bool IsTooLarge => commands.Count > MostCommands || guards.Count > DeepestNesting || braces.Count > DeepestNesting;
 
-    /// <summary>Lists what a function runs. The script's other functions stand in the place of their calls.</summary>
-    public List<ShellCommand> RunBy(string function)
+    public bool Defines(string function) => commands.Exists(command => command.Function == function);
+
+    /// <summary>Treats every call of a library function as a call of one of the script's own.</summary>
+    public void Redirect(string call, string function)
+    {
+        for (var index = 0; index < commands.Count; index++)
+        {
+            if (commands[index].Words.SequenceEqual([call]))
+            {
+                commands[index] = commands[index] with { Words = [function] };
+            }
+        }
+    }
+
+    /// <summary>Lists what a function runs, or with null the script itself. Its functions stand in the place of their calls.</summary>
+    public List<ShellCommand> RunBy(string? function)
     {
         var bodies = commands.ToLookup(command => command.Function);
-        var seen = new HashSet<string> { function };
+        var seen = new HashSet<string?> { function };
         var run = new List<ShellCommand>();
         Add(function, []);
         return run;
 
-        void Add(string name, ShellGuard[] around)
+        void Add(string? name, ShellGuard[] around)
         {
             foreach (var command in bodies[name])
             {
                 ShellGuard[] all = [.. around, .. command.Guards];
-                run.Add(command with { Guards = all });
                 var called = command.Words.Take(2).FirstOrDefault(bodies.Contains);
-                if (called is not null && seen.Count < DeepestNesting && seen.Add(called))
+                var isNew = called is not null && seen.Count < DeepestNesting && seen.Add(called);
+                run.Add(command with { Guards = all, Called = called is not null && seen.Contains(called) ? called : null });
+                if (isNew)
                 {
                     Add(called, all);
                 }

@@ -50,6 +50,7 @@ public static class ApplicationRules
                 NotThere, $"{operation.Name} is a Proxmox VE host, where no application is checked or updated. Choose one of its guests.");
         }
 
+        forges = forges.SelectSystem(target.Guest?.PlatformFamily ?? target.Machine!.PlatformFamily);
         var orders = OrdersOf(operation, target, settings, forges);
         if (orders.Count(order => order.VersionCommand is not null) > ApplicationOrder.MaxCount)
         {

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using NannyOrleans.Domain.Guests;
 using NannyOrleans.Protocol.Applications;
 
 namespace NannyOrleans.Domain.Protections;
@@ -9,6 +10,10 @@ public sealed record ForgeAnswers(IReadOnlyDictionary<string, ForgeAnswer> ByAdd
 {
     /// <summary>No forge was asked.</summary>
     public static ForgeAnswers None { get; } = new(new Dictionary<string, ForgeAnswer>());
+
+    /// <summary>Returns the answers that apply to a machine with this operating system.</summary>
+    public ForgeAnswers SelectSystem(PlatformFamily family) =>
+        new(ByAddress.ToDictionary(answer => answer.Key, answer => answer.Value.BySystem?.GetValueOrDefault(family) ?? answer.Value));
 }
 
 /// <summary>The newest versions of one application, or why they are not known.</summary>
@@ -23,4 +28,8 @@ public sealed record ForgeAnswer(IReadOnlyList<NewestVersion>? Newest, string? W
     /// <summary>The address of the repository that a helper script installs from; null if it names none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Repository { get; init; }
+
+    /// <summary>The answers that replace this one, if the helper script has a function for each operating system.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<PlatformFamily, ForgeAnswer>? BySystem { get; init; }
 }

@@ -40,6 +40,13 @@ public static class RollbackHolds
             return null;
         }
 
+        // The command has failed while the filter refused new connections, which may have been its own downloads.
+        var hasCommandFailed = UpdateSourceKind.Of(by.Source).NeedsCommands && by.Findings?.Error is not null;
+        if (hasCommandFailed && by.Evidence is { RolledBack: true, Isolation.Blocked: [_, ..] })
+        {
+            return null;
+        }
+
         var versions = new Dictionary<string, string>();
         foreach (var update in undone)
         {

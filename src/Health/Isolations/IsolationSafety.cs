@@ -1,6 +1,7 @@
 using System.Net;
 using NannyOrleans.Health.Checks;
 using NannyOrleans.Health.Observations;
+using NannyOrleans.Protocol.Applications;
 using NannyOrleans.Protocol.Protections;
 using NannyOrleans.Readers;
 
@@ -62,6 +63,21 @@ public sealed class IsolationSafety(IReadOnlyList<HealthResult> checks, FactShee
         }
 
         return obstacle is null ? null : PlainText.Of(obstacle, 400);
+    }
+
+    /// <summary>Says which of these applications would have its own downloads refused by the filter; null if none is known to.</summary>
+    public static string? FindEscapingCommand(IEnumerable<ApplicationOrder> applications)
+    {
+        foreach (var application in applications)
+        {
+            var command = application.Script?.SessionCommand ?? SessionCommands.Find(application.UpdateCommand ?? string.Empty);
+            if (command is not null)
+            {
+                return $"the update of {application.Name} runs {PlainText.Of(command, 20)}, whose downloads would be cut off too";
+            }
+        }
+
+        return null;
     }
 
     private static bool IsLocal(string host, HashSet<string> ownNames, bool isOfContainer)

@@ -16,6 +16,10 @@ public sealed record HelperScriptFacts(
     /// <summary>The most parts, and the most extras.</summary>
     public const int MaxCount = 20;
 
+    /// <summary>The first of the <see cref="SessionCommands"/> that it runs; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SessionCommand { get; init; }
+
     /// <summary>True for up to 200 letters, digits and <c>. _ - / @ :</c> without a step upwards.</summary>
     public static bool IsPlace(string? text) => text is { Length: > 0 and <= 200 } && !text.Contains("..", StringComparison.Ordinal)
         && text.All(letter => char.IsAsciiLetterOrDigit(letter) || "._-/@:".Contains(letter, StringComparison.Ordinal));

@@ -64,7 +64,10 @@ public static class ScriptParts
             "stored-files.sh", "image-files.sh", "external-data.sh", name,
         ],
         "application-update.sh" =>
-            ["common.sh", "applications.sh", "stopped-services.sh", "helper-script.sh", "helper-sources.sh", "helper-states.sh", name],
+        [
+            "common.sh", "applications.sh", "stopped-services.sh", "helper-script.sh", "helper-sources.sh", "helper-states.sh",
+            "helper-advisories.sh", name,
+        ],
         _ => [.. OfPackages, name],
     };
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154,SC2317 # work, mode and the arguments are common.sh's; each_application calls functions by name
-# Applications that a helper script or an administrator's command updates. A check runs no helper script and writes nothing.
+# Applications that a helper script or an administrator's command updates. A check runs no helper script, and only stores advisories.
 #
 #   NANNY_APPLICATIONS=COUNT     missing where the agent is too old for applications
 #   NANNY_APPLICATION_1 ...      NAME,ADDRESS,VERSION-COMMAND,UPDATE-COMMAND,PART=NEWEST/...,WHY-NO-NEWEST[,FACTS]. Commands, reason and
@@ -88,12 +88,13 @@ END
 
 list_application() {
     look
+    [ -z "$address" ] || judge_advisories
     note_item "$item" "$state" "$installed" "$newest" "$address" "$left_alone" "$reason"
 }
 
 # Sets state, installed, newest, left_alone and reason of the application, and has_version.
 look() {
-    state=unknown installed='' newest='' left_alone='' reason='' has_version=''
+    state=unknown installed='' newest='' left_alone='' reason='' has_version='' pending=''
     unfinished=$kept_directory/$name.unfinished
     : >"$work/versions"
     : >"$work/parts"
@@ -125,6 +126,7 @@ release of an older line, so a newer version may exist. If you have just updated
         reason="Its last update changed the version and did not end well. Update it again. If it works as it is, delete $unfinished."
     fi
     [ -z "$address" ] || judge_helper
+    [ -z "$address" ] || judge_pending
     [ -z "$address" ] || [ -n "${ignores_mark:-}" ] || judge_leftovers
 }
 
@@ -370,9 +372,11 @@ install_application() {
     # One without a known newest version is in no plan yet. A failure must name it.
     cut -f 1 "$work/plan" | grep -qxF -e "$item" || printf '%s\t%s\t\t0\t%s\n' "$item" "$installed" "$address" >>"$work/plan"
 
+    was_pending=$pending
     [ -z "$address" ] || remember_places
     run_update
     exit_code=$rc
+    [ -z "$address" ] || report_advisories
     output=$(point_to_output)
     find_obstacle
     if [ -n "$stopping" ]; then
@@ -386,9 +390,11 @@ install_application() {
     list_application_after
 }
 
-# A rollback holds what was tried. A version that could not even be downloaded is not at fault.
+# A rollback holds what was tried. A version that could not be downloaded, or that a helper script has declined, is not at fault.
 note_tried() {
-    if [ -z "$is_download_failed" ] || [ -n "$is_changed" ]; then tried="$tried${tried:+,}\"$item\""; fi
+    is_untouched=$is_download_failed
+    if [ -n "$address" ] && [ -n "$has_version" ] && [ "$exit_code" -eq 0 ]; then is_untouched=1; fi
+    if [ -z "$is_untouched" ] || [ -n "$is_changed" ]; then tried="$tried${tried:+,}\"$item\""; fi
     # shellcheck disable=SC2034 # for finish
     members=",\"tried\":[$tried]"
 }
@@ -494,29 +500,32 @@ find_obstacle() {
         [ -n "$address" ] || obstacle='It asked a question, and nobody can answer here. Add its option for yes, such as -y, to the command.'
     fi
     [ -n "$address" ] || return 0
+
+    # The scripts pass on curl's exit codes, and have 250 for a release's files. A known version proves that they hadn't installed it yet.
+    case $exit_code:$installed_before in 250:* | [67]:?* | 2[28]:?* | 35:?* | 56:?* | 60:?*) is_download_failed=1 ;; esac
     if ! LC_ALL=C grep -aqvE '^(curl|wget): |(curl|wget): (command )?not found|^Update helper unavailable' "$work/log"; then
         is_download_failed=1
         obstacle="The helper script could not be downloaded. Check that the guest has curl or wget, and reaches $address."
+        ! output_has '404' || obstacle="$address no longer exists. If the script was renamed, write its new address into $helper_file."
     elif output_has 'does not match the recommended'; then
         obstacle="The helper script wants another release of the guest's system. Upgrade the guest to that release first."
-    elif output_has 'script is (currently disabled|no longer available)' && ! output_has 'bypassing disable'; then
-        obstacle='Its maintainers have disabled or withdrawn the helper script. Wait for them, or set an update command for it.'
     elif output_has 'User exited script'; then
         obstacle="The helper script has no silent mode, and nobody can answer here. Name one that has in $helper_file."
-    elif output_has 'API rate limit'; then
-        is_download_failed=1
-        obstacle="The helper script got no answer from the forge: its limit of requests for this address is used up. Try again in an hour."
-    elif output_has 'API (connection|authentication) failed|cannot resolve .*(git|codeberg)|(unable|failed) to fetch release'; then
-        is_download_failed=1
-        obstacle="The helper script got no answer from the forge. Check the guest's DNS and network, or try again in an hour."
-    elif output_has 'download failed|DNS resolution failed'; then
-        is_download_failed=1
-        obstacle="A download of the helper script has failed. Check the guest's DNS and network, and try again."
-    elif output_has 'no stable releases|not found upstream'; then
-        obstacle='The helper script found no release that it can install. Wait for its maintainers.'
-    elif output_has 'no .*installation (was )?found|is not installed[.] nothing'; then
-        obstacle="The helper script found no installation of $name. Correct $helper_file, or remove it if the application is gone."
+    elif [ -z "$wants_person" ]; then
+        script_errors=$(list_script_errors)
+        [ -z "$script_errors" ] || obstacle="The helper script reported: $(quote_output "$script_errors")."
+        [ -z "$is_download_failed" ] || obstacle="${obstacle:+$obstacle }Check the guest's DNS and network, or try again in an hour."
     fi
+}
+
+# Prints the first errors in one line. Their wording changes often, but they all begin with a cross.
+list_script_errors() {
+    LC_ALL=C awk '
+        { gsub(/\033\[[0-9;?]*[A-Za-z]/, ""); sub(/^.*\r/, "") }
+        sub(/^[ \t]*\342\234[\226\230](\357\270\217)?[ \t]*/, "") && !is_seen[$0]++ && count++ < 3 {
+            text = text (count == 1 ? "" : text ~ /[.!?]$/ ? " " : ". ") $0
+        }
+        END { gsub(/[\001-\037]/, " ", text); print substr(text, 1, 400) }' "$work/log"
 }
 
 # As look, but this run's own mark of an unfinished update does not count. Sets is_changed.
@@ -532,7 +541,7 @@ look_after() {
         done
     fi
     is_changed=
-    if has_new_version "$work/versions-before"; then is_changed=1; fi
+    if has_new_version "$work/versions-before" || { [ -n "$was_pending" ] && [ ! -e "$was_pending" ]; }; then is_changed=1; fi
 }
 
 look_without_mark() {

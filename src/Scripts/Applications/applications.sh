@@ -123,3 +123,46 @@ finish() {
     cat "$work/document" >&3
     exit "$1"
 }
+
+# Prints a line for each value of the JSON on standard input: the names and positions that lead to it, and the value, parted by tabs.
+flatten_json() {
+    # shellcheck disable=SC2016 # awk's fields, not the shell's
+    LC_ALL=C awk '
+        function put(value,   level, path) {
+            for (level = 1; level <= depth; level++) path = path key[level] "\t"
+            if (depth) print path value
+        }
+        function replaced(text, pattern, by,   piece, pieces, i) {
+            pieces = split(text, piece, pattern); text = piece[1]
+            for (i = 2; i <= pieces; i++) text = text by piece[i]
+            return text
+        }
+        function plain(text) {
+            if (text !~ /[\\\001\002\t]/) return text
+            gsub(/\\[bfnrt]|\t/, " ", text); gsub(/\\\//, "/", text); gsub(/\002/, "\"", text)
+            gsub(/\\u003[cC]/, "<", text); gsub(/\\u003[eE]/, ">", text)
+            return replaced(replaced(text, "[\\\\]u0026", "&"), "\001", "\\")
+        }
+        {
+            gsub(/\\\\/, "\001"); gsub(/\\"/, "\002")
+            pieces = split($0, piece, "\"")
+            for (i = 1; i <= pieces && depth < 32; i++) {
+                if (i % 2 == 0) {
+                    if (wants_key) { key[depth] = plain(piece[i] ""); wants_key = 0 } else put(plain(piece[i] ""))
+                    continue
+                }
+                size = length(piece[i])
+                for (at = 1; at <= size && depth < 32; at++) {
+                    c = substr(piece[i], at, 1)
+                    if (index(" \t\r:", c)) continue
+                    if (!index("{}[],", c)) { word = word c; continue }
+                    if (word != "") put(word)
+                    word = ""
+                    if (c == "{" || c == "[") { is_list[++depth] = c == "["; key[depth] = 0; wants_key = c == "{" }
+                    else if (c != ",") { if (depth) depth--; wants_key = 0 }
+                    else if (is_list[depth]) key[depth]++
+                    else wants_key = 1
+                }
+            }
+        }'
+}

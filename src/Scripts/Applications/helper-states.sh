@@ -34,7 +34,7 @@ read_helper_versions() {
 # so one that nobody has named counts only by the application's name, or when its text is plainly a version.
 read_version_files() {
     {
-        find /root/ -maxdepth 1 -type f -name '.*' -size -2
+        find /root/ -maxdepth 1 -type f -name '.*' ! -name '*.pending' -size -2
         find /opt/ -maxdepth 1 -type f -name '*_version.txt' -size -2
     } 2>/dev/null | head -n 500 | LC_ALL=C sort -r >"$work/files"
     # shellcheck disable=SC2016 # awk's own text
@@ -122,6 +122,18 @@ The project community-scripts continues it. If $successor exists, write that add
 To have it checked, add it to the guest settings with a version command." ;;
         ?*,*) state=unknown reason='What its helper script does is not known here.' ;;
     esac
+}
+
+# The scripts write a version file before they build, and keep the earlier version in FILE.pending until a run has ended well. While that
+# exists, they repeat the update.
+judge_pending() {
+    [ "$state" = current ] && [ -z "$left_alone" ] || return 0
+    pending=$(cut -f 4 "$work/parts" | while read -r file; do [ ! -f "$file.pending" ] || echo "$file.pending"; done | head -n 1)
+    [ -n "$pending" ] || return 0
+    state=unknown reason='The last run of its helper script did not finish, so the update has to be repeated.'
+    [ "$pending" = "$(sed -n 1p "$work/parts" | cut -f 4).pending" ] || return 0
+    earlier=$(LC_ALL=C awk "$version_functions"'NR == 1 { print version_of($0) }' "$pending")
+    if [ -n "$earlier" ] && [ "$earlier" != "$installed" ]; then state=newer installed=$earlier; fi
 }
 
 # Many scripts copy the application's data aside and put it back at the end, and a copy that a failed run has left is put back by the next

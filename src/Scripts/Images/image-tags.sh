@@ -165,7 +165,7 @@ tags_read_page() {
     esac
     [ "$1" = 0 ] || return 1
 
-    registry_json <"$reg_work/body" | awk -F '\t' '$1 == "tags" && NF == 3 { print $3 }' >"$reg_work/page"
+    flatten_json <"$reg_work/body" | awk -F '\t' '$1 == "tags" && NF == 3 { print $3 }' >"$reg_work/page"
     tags_on_page=$(wc -l <"$reg_work/page")
     tags_count=$((tags_count + (tags_on_page > 50 ? tags_on_page : 50))) # so that endless empty pages reach the limit too
     ! grep -qxF -- "$reg_tag" "$reg_work/page" || tags_has_own=yes

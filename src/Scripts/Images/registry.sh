@@ -304,7 +304,7 @@ registry_look_up() {
 registry_take_manifest() {
     reg_sum=$(sha256sum <"$reg_work/body")
     [ "${reg_sum%% *}" = "$1" ] || return 1
-    registry_json <"$reg_work/body" | awk -F '\t' -v of="$1" -v wanted="$reg_architecture" '
+    flatten_json <"$reg_work/body" | awk -F '\t' -v of="$1" -v wanted="$reg_architecture" '
         function hex(digest) { return digest ~ /^sha256:[0-9a-f]+$/ && length(digest) == 71 ? substr(digest, 8) : "" }
         $1 == "config" && $2 == "digest" && NF == 3 { config = hex($3) }
         $1 == "manifests" && $3 == "digest" && NF == 4 { part[$2] = hex($4); count = $2 + 1 }
@@ -531,7 +531,7 @@ registry_get_token() {
             reg_realm=$reg_location
         done
     fi
-    reg_token=$(registry_json <"$reg_work/body" | awk -F '\t' 'NF == 2 && $1 ~ /^(access_)?token$/ && $2 != "" { print $2; exit }')
+    reg_token=$(flatten_json <"$reg_work/body" | awk -F '\t' 'NF == 2 && $1 ~ /^(access_)?token$/ && $2 != "" { print $2; exit }')
     : >"$reg_work/body"
     case $reg_status,$reg_type,$reg_token in
         200,text/html*,) registry_web_page ;;
@@ -556,7 +556,7 @@ registry_find_login() {
     fi
     for reg_file in "$@"; do
         [ -f "$reg_file" ] || continue
-        reg_saved=$(registry_json <"$reg_file" | place=$reg_login_host/$reg_path/ awk -F '\t' "$registry_login_functions")
+        reg_saved=$(flatten_json <"$reg_file" | place=$reg_login_host/$reg_path/ awk -F '\t' "$registry_login_functions")
         case $reg_saved in helper' '*) reg_saved=$(registry_ask_helper "${reg_saved#* }") ;; esac
         case $reg_saved in
             auth' '*) reg_login=${reg_saved#* } ;;
@@ -600,7 +600,7 @@ registry_ask_helper() {
     reg_saved=$(printf %s "$2" | timeout "$reg_seconds" "$1" get 2>/dev/null 3>&-)
     case $? in
         0)
-            printf '%s\n' "$reg_saved" | registry_json | awk -F '\t' '
+            printf '%s\n' "$reg_saved" | flatten_json | awk -F '\t' '
                 NF == 2 { said[$1] = $2 }
                 END {
                     if (said["Username"] == "<token>") print "refresh " said["Secret"]
@@ -622,7 +622,7 @@ registry_read_engine() {
         else
             echo none
         fi >"$reg_work/client"
-        timeout 60 "$engine" info --format '{{json .}}' 2>/dev/null 3>&- | registry_json >"$reg_work/engine"
+        timeout 60 "$engine" info --format '{{json .}}' 2>/dev/null 3>&- | flatten_json >"$reg_work/engine"
         registry_proxies >"$reg_work/proxies"
     fi
     read -r reg_client <"$reg_work/client"
@@ -641,7 +641,7 @@ registry_proxies() {
         if grep -q 'Proxy	.*xxxxx' "$reg_work/engine"; then
             { read -r reg_pid <"$reg_root/var/run/docker.pid"; tr '\000' '\n' <"$reg_root/proc/${reg_pid:-0}/environ"; } \
                 | sed -n 's/^\([A-Za-z]*\)_[Pp][Rr][Oo][Xx][Yy]=/\1proxy	/p'
-            registry_json <"$reg_root/etc/docker/daemon.json" | sed -n 's/^proxies	\([a-z]*\)-proxy	/\1proxy	/p'
+            flatten_json <"$reg_root/etc/docker/daemon.json" | sed -n 's/^proxies	\([a-z]*\)-proxy	/\1proxy	/p'
         fi
     } 2>/dev/null | awk -F '\t' '
         NF == 2 && $2 != "" { said[tolower($1)] = $2 }
@@ -849,47 +849,4 @@ registry_read_headers() {
         read -r reg_said_limit; read -r reg_said_remaining; read -r reg_link
     } <"$reg_work/said"
     [ -z "$reg_said_remaining" ] || reg_limit=$reg_said_limit reg_remaining=$reg_said_remaining
-}
-
-# Prints a line for each value of the JSON on standard input: the names and positions that lead to it, and the value, parted by tabs.
-registry_json() {
-    # shellcheck disable=SC2016 # awk's fields, not the shell's
-    LC_ALL=C awk '
-        function put(value,   level, path) {
-            for (level = 1; level <= depth; level++) path = path key[level] "\t"
-            if (depth) print path value
-        }
-        function replaced(text, pattern, by,   piece, pieces, i) {
-            pieces = split(text, piece, pattern); text = piece[1]
-            for (i = 2; i <= pieces; i++) text = text by piece[i]
-            return text
-        }
-        function plain(text) {
-            if (text !~ /[\\\001\002\t]/) return text
-            gsub(/\\[bfnrt]|\t/, " ", text); gsub(/\\\//, "/", text); gsub(/\002/, "\"", text)
-            gsub(/\\u003[cC]/, "<", text); gsub(/\\u003[eE]/, ">", text)
-            return replaced(replaced(text, "[\\\\]u0026", "&"), "\001", "\\")
-        }
-        {
-            gsub(/\\\\/, "\001"); gsub(/\\"/, "\002")
-            pieces = split($0, piece, "\"")
-            for (i = 1; i <= pieces && depth < 32; i++) {
-                if (i % 2 == 0) {
-                    if (wants_key) { key[depth] = plain(piece[i] ""); wants_key = 0 } else put(plain(piece[i] ""))
-                    continue
-                }
-                size = length(piece[i])
-                for (at = 1; at <= size && depth < 32; at++) {
-                    c = substr(piece[i], at, 1)
-                    if (index(" \t\r:", c)) continue
-                    if (!index("{}[],", c)) { word = word c; continue }
-                    if (word != "") put(word)
-                    word = ""
-                    if (c == "{" || c == "[") { is_list[++depth] = c == "["; key[depth] = 0; wants_key = c == "{" }
-                    else if (c != ",") { if (depth) depth--; wants_key = 0 }
-                    else if (is_list[depth]) key[depth]++
-                    else wants_key = 1
-                }
-            }
-        }'
 }

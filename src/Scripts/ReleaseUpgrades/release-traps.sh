@@ -2,10 +2,9 @@
 # What is known to break in a release upgrade although apt succeeds. Most of it is in chapter 5 of Debian's release notes. Files are read,
 # and nothing is run. Part of release-update.sh.
 
-# The helper scripts of community-scripts that asked for Debian 12 in August 2026. The other 497 for Debian asked for 13. A guest does not
+# The helper scripts of community-scripts that asked for Debian 12 in January 2027. The others for Debian asked for 13. A guest does not
 # have that number: only the script has it, which is downloaded for each update.
-helpers_for_12='archivebox babybuddy bitfocus-companion casaos changedetection dolibarr freepbx frigate jeedom jellyseerr jitsi-meet mysql
-neko odoo omada omv swizzin yunohost zammad'
+helpers_for_12='babybuddy bitfocus-companion casaos dolibarr freepbx frigate jellyseerr mysql omv yunohost'
 
 find_traps() {
     judge_helper_script

@@ -29,6 +29,12 @@ public sealed class ForgeClient(ForgeOptions options, TimeProvider clock)
         }
 
         var text = await DownloadScript(url, stopping);
+        if (text.Body.Refusal?.Code is NotFound && HelperScript.FindSuccessor(url.AbsoluteUri) is { } successor)
+        {
+            url = new(successor);
+            text = await DownloadScript(url, stopping);
+        }
+
         if (text.Body.IsRefused)
         {
             return text.AsFailure("Its helper script");
@@ -52,13 +58,27 @@ public sealed class ForgeClient(ForgeOptions options, TimeProvider clock)
     /// <summary>Asks for the newest release of a repository.</summary>
     public async Task<ForgeReply> Ask(ForgeQuestion question, CancellationToken stopping)
     {
-        var answer = await Releases(question, stopping);
+        if (question.IsOnScriptsOwnForge && !IsScriptServer(new(question.Repository)))
+        {
+            return new(Problem: $"Its helper script installs from {question.Repository}, which NannyOrleans does not query. "
+                + "If you trust that server, add it to the setting NANNY_Forges__ScriptServers.");
+        }
+
+        var wantsLatest = !question.IsOfTags && !question.IncludesPrereleases;
+        var answer = await Releases(question, wantsLatest, stopping);
+        var isOfOtherProduct = question.TagPrefix is not null && answer.Body.Value is { } latest && !answer.IsOfGitLab
+            && ReleaseLists.Newest(latest, question).IsRefused;
+        if (wantsLatest && isOfOtherProduct)
+        {
+            answer = await Releases(question, onlyLatest: false, stopping);
+        }
+
         if (answer.Body.IsRefused)
         {
             return answer.AsFailure($"The releases of {question.Repository}");
         }
 
-        var newest = ReleaseLists.Newest(answer.Body.Value, question);
+        var newest = ReleaseLists.Newest(answer.Body.Value, question, answer.IsOfGitLab);
         return newest.IsRefused ? new(Problem: newest.Refusal.Message) : new(newest.Value);
     }
 
@@ -114,14 +134,13 @@ public sealed class ForgeClient(ForgeOptions options, TimeProvider clock)
         return text;
     }
 
-    private async Task<Answer> Releases(ForgeQuestion question, CancellationToken stopping)
+    private async Task<Answer> Releases(ForgeQuestion question, bool onlyLatest, CancellationToken stopping)
     {
         var repository = new Uri(question.Repository);
         var path = repository.AbsolutePath.Trim('/');
         var which = (question.IsOfTags, question.TagPrefix) switch
         {
-            (false, null) => "releases/latest",
-            (false, _) => "releases?per_page=50&limit=50",
+            (false, _) => onlyLatest ? "releases/latest" : "releases?per_page=100&limit=100",
             (true, null) => "tags?per_page=1",
             (true, var prefix) => $"git/matching-refs/tags/{Uri.EscapeDataString(prefix)}",
         };
@@ -142,8 +161,8 @@ public sealed class ForgeClient(ForgeOptions options, TimeProvider clock)
             }
         }
 
-        var ofGitLab = new Uri(repository, $"/api/v4/projects/{Uri.EscapeDataString(path)}/releases?per_page=50");
-        return await Download(ofGitLab, MostAnswerBytes, token: null, mayRedirectTo: null, stopping);
+        var ofGitLab = new Uri(repository, $"/api/v4/projects/{Uri.EscapeDataString(path)}/releases?per_page=100");
+        return await Download(ofGitLab, MostAnswerBytes, token: null, mayRedirectTo: null, stopping) with { IsOfGitLab = true };
     }
 
     // A renamed repository answers with a redirect. One to another server is only followed where that server is allowed, too.
@@ -201,6 +220,8 @@ public sealed class ForgeClient(ForgeOptions options, TimeProvider clock)
 
     private sealed record Answer(Outcome<string> Body, DateTimeOffset? RetryAt = null)
     {
+        public bool IsOfGitLab { get; init; }
+
         public ForgeReply AsFailure(string what) =>
             new(Problem: $"{what} could not be read: {Body.Refusal!.Message}") { RetryAt = RetryAt };
     }

@@ -16,8 +16,8 @@ public sealed class ForgeOptions
     public string? GitHubToken { get; set; }
 
     /// <summary>
-    /// The servers from which the server reads helper scripts, separated by commas. It never runs them, and asks no other server that a
-    /// guest names.
+    /// The servers from which the server reads helper scripts, separated by commas. It never runs them. Apart from these, it only
+    /// queries GitHub, GitLab.com and Codeberg for the releases that a script names.
     /// </summary>
     public string ScriptServers { get; set; } = "https://raw.githubusercontent.com";
 

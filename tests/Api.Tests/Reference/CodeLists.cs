@@ -344,6 +344,12 @@ internal static class CodeLists
                 "Its helper script has no update, or updates only packages although the application came another way.",
                 "The reason has the script's hint."),
             ["asks-question"] = new("Its helper script always asks a question.", "Run `update` in the guest."),
+            ["advisory"] = new(
+                "The maintainers of its helper script ask for steps before the update, or have blocked it.",
+                "Follow the advisory that the reason shows, then run `update` in the guest."),
+            ["advisories-unknown"] = new(
+                "The guest could not read the advisories for its helper script.",
+                "Check that the guest reaches community-scripts.org."),
             ["failed-run-leftovers"] = new(
                 "A failed run of its helper script has left files, from which another run could restore old data.",
                 "Check that the application has all its data, then move away the path that the reason names."),

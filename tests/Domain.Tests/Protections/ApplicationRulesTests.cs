@@ -126,6 +126,29 @@ public sealed class ApplicationRulesTests
         Assert.Equal(isHeld ? ["application:wiki"] : null, RollbackHolds.Of(ended, [ended], [], Some.Noon)?.PackageNames);
     }
 
+    [Theory]
+    [InlineData(""","error":{"code":"application-failed","message":"Exit code 1."}""", false)]
+    [InlineData("", true)] // the new version itself has failed
+    public void A_script_that_fails_while_the_filter_refuses_connections_is_not_held(string error, bool isHeld)
+    {
+        var operation = Rules(Entry(), Guest(Wiki()), Allowed).Value!.Operation;
+        var report = new JobReport(operation.Id, JobOutcome.Failed, null)
+        {
+            StandardOutput = $$"""{"mode":"apply","packages":[{"name":"application:wiki","to":"2"}],"tried":["application:wiki"]{{error}}}""",
+            Evidence = new()
+            {
+                Failed = [new("unit wiki.service", "wiki.service has stopped")],
+                RolledBack = true,
+                Isolation = new() { Blocked = ["192.0.2.1:443"] },
+            },
+        };
+
+        var ended = OperationMachine.Report(operation, report, Some.Noon);
+
+        Assert.Contains("without isolation", ended.Failure!.Message, StringComparison.Ordinal);
+        Assert.Equal(isHeld, RollbackHolds.Of(ended, [ended], [], Some.Noon) is not null);
+    }
+
     [Fact]
     public void An_application_with_the_helper_scripts_name_replaces_it()
     {

@@ -142,6 +142,18 @@ public sealed class SourceTests
     }
 
     [Fact]
+    public void An_update_that_an_advisory_holds_is_in_the_report_of_a_run_that_installs_nothing()
+    {
+        var check = Listing("application:kuma", null, "1", "2") with { Source = CommandApplications.Name };
+        check = check with { Findings = check.Findings! with { Packages = [], Notices = [new("update-held", "Export first.")] } };
+        var run = RunPlans.Take(Scheduled.Run(new RunTarget("a", "a", Some.Key) { Work = Some.Id(1) }), new(), [check], tested: null);
+
+        var line = Assert.Single(new ResultReport([], []).Build([run]).Lines);
+
+        Assert.Equal((ReportTopic.Skipped, "Export first."), (line.Topic, line.Text));
+    }
+
+    [Fact]
     public void A_preview_counts_a_machine_once_adds_up_its_times_and_names_a_source_that_is_left_out()
     {
         var packages = new RunTarget("a", "a", Some.Key) { Source = SourceName.Packages, Takes = new(120, 120) };

@@ -28,7 +28,17 @@ internal static partial class Stored
         "no-update",
         [new("wiki", new("https://github.com/a/b") { IsOfTags = true }, null) { Place = "npm:wiki", Directory = "/opt/wiki" }],
         [new("/opt/board", true)],
-        "A hint.");
+        "A hint.")
+    {
+        SessionCommand = "su",
+        BySystem = new Dictionary<PlatformFamily, ScriptReading>
+        {
+            [PlatformFamily.Debian] = new(
+                "releases",
+                [new("wiki", new("https://a.example/b/c") { IncludesPrereleases = true, IsOnScriptsOwnForge = true }, null)],
+                []),
+        },
+    };
 
     private static readonly DateTimeOffset Noon = new(2026, 11, 23, 12, 0, 0, TimeSpan.Zero);
     private static readonly AgentId Agent = AgentId.Parse("01M83HYC366EDV4QB830883JAT");

@@ -167,7 +167,8 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
     // They have no topic of their own, because released clients can't read a new one.
     private static IEnumerable<ReportLine> DescribeNotices(RunTarget target) => (target.Notices ?? []).Select(notice =>
     {
-        var topic = notice.Code is JobCode.RebootPostponed or "update-undone" ? ReportTopic.Skipped : ReportTopic.Updated;
+        var isSkipped = notice.Code is JobCode.RebootPostponed or RunPlans.UpdateHeld or "update-undone";
+        var topic = isSkipped ? ReportTopic.Skipped : ReportTopic.Updated;
         return ReportLines.Create(topic, [target.Name], notice.Message);
     });
 

@@ -18,6 +18,9 @@ public static class RunPlans
     /// <summary>The reason of a target that has updates, none of which the earlier ring has tested for long enough.</summary>
     public const string NotTestedYet = "not-tested-yet";
 
+    /// <summary>The notice of an update that its maintainers' advisory holds back. A dry run has it too.</summary>
+    internal const string UpdateHeld = "update-held";
+
     private const int MostRounds = 5;
 
     // The routine check that releases a hold may not have ended when the second round begins.
@@ -174,8 +177,12 @@ public static class RunPlans
     }
 
     /// <summary>Ends a target whose dry run has found no work.</summary>
-    internal static RunTarget Finish(RunTarget target, OperationRecord check) =>
-        ExploitedFixes.After(target with { Status = TargetStatus.Succeeded, Held = RunOutcomes.HeldIn(check) }, check);
+    internal static RunTarget Finish(RunTarget target, OperationRecord check)
+    {
+        var held = check.Findings?.Notices?.Where(notice => notice.Code is UpdateHeld).ToArray();
+        var finished = target with { Status = TargetStatus.Succeeded, Held = RunOutcomes.HeldIn(check) };
+        return ExploitedFixes.After(held is [_, ..] ? finished with { Notices = held } : finished, check);
+    }
 
     // As in a run without a plan, where the installation itself would have failed.
     private static ScheduleRun WithoutSourcesAfterFailure(ScheduleRun run)
