@@ -29,7 +29,7 @@ bench_command() {
     trap end_compiler EXIT
     # The benchmarks start these as programs; the exploration starts none, and failover those that it builds itself.
     if [[ ${projects[*],,} != bench/@(explore/explore|failover/failover).csproj ]]; then
-        local systems=(lab host-9.2)
+        local systems=(lab host-9.3)
         if [[ " ${projects[*],,} " == *" bench/patch/"* ]]; then systems+=(services); fi
         make_bases "${systems[@]}"
         build_server

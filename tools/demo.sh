@@ -91,7 +91,7 @@ END
 demo_build() {
     say "Building"
     if [[ -z ${NANNY_DEMO_BUILT:-} ]]; then
-        if [[ $EUID -eq 0 ]]; then make_bases lab host-9.2 template; fi
+        if [[ $EUID -eq 0 ]]; then make_bases lab host-9.3 template; fi
         build_projects "${demo_projects[@]}"
         end_compiler
         await_bases

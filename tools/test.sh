@@ -195,7 +195,7 @@ build_tests() {
     install_test_packages &
     installing=$!
     if has Agent Chaos Dashboard Demo EndToEnd Lab Scripts; then systems+=(lab); fi
-    if has Chaos Dashboard Demo EndToEnd Lab; then systems+=(host-9.2); fi
+    if has Chaos Dashboard Demo EndToEnd Lab; then systems+=(host-9.3); fi
     if has Demo; then systems+=(template); fi
     if has EndToEnd Lab Scripts; then systems+=(dnf zypper pacman); fi
     if has EndToEnd; then systems+=(systemd docker); fi

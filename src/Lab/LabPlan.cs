@@ -7,7 +7,7 @@ namespace NannyOrleans.Lab;
 /// <param name="Name">pve1, pve2, ...</param>
 /// <param name="Id">Corosync's nodeid, from 1.</param>
 /// <param name="Ip">An address that nothing answers at: it stands in files only.</param>
-/// <param name="Release">Its Proxmox VE: 7.4, 8.2, 8.4 or 9.2. A cluster may mix them, as during an upgrade.</param>
+/// <param name="Release">Its <see cref="PveRelease"/>. A cluster may mix them, as during an upgrade.</param>
 /// <param name="Votes">Its <c>quorum_votes</c>, 0 to 255: 1 unless somebody wrote another number.</param>
 public sealed record PlannedHost(string Name, int Id, string Ip, string Release = PveRelease.Usual, int Votes = 1)
 {

@@ -43,7 +43,7 @@ internal static class InnerLab
     /// <param name="plan">The lines of the lab's plan after that of pve9.</param>
     public static async Task StartLab(this SystemdMachine machine, string agent, IEnumerable<string> plan)
     {
-        await DebianBase.Path("host-9.2");
+        await DebianBase.Path("host-9.3");
         await machine.Write("/root/plan", $"host 1 pve9 10.97.0.11\n{string.Join('\n', plan)}\n");
         await machine.Write("/root/systemd-run", SystemdRun);
         await machine.Write("/etc/systemd/system/nannyagent.service.d/lab.conf", $"""

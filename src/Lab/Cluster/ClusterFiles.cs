@@ -12,7 +12,7 @@ namespace NannyOrleans.Lab.Cluster;
 internal sealed class ClusterFiles(LabDirectory directory, LabPlan plan)
 {
     private const string Pending = ".sync";
-    private static readonly string[] Parts = ["nodes", "priv", "ha", "mapping"];
+    private static readonly string[] Parts = ["nodes", "priv", "ha", "mapping", "virtual-guest"];
 
     /// <summary>Changes hosts' states and lets every pmxcfs see it. Repeating it mends what a crash left.</summary>
     /// <param name="change">What becomes of each.</param>
@@ -47,10 +47,14 @@ internal sealed class ClusterFiles(LabDirectory directory, LabPlan plan)
     /// <param name="writer">The host whose command writes.</param>
     /// <param name="file">Relative to /etc/pve.</param>
     /// <param name="content">The whole new content.</param>
-    public bool Write(string writer, string file, string content) => Edit(writer, file, etcPve =>
+    public bool Write(string writer, string file, string content) => Edit(writer, file, () =>
     {
-        Directory.CreateDirectory(Path.GetDirectoryName($"{etcPve}/{file}")!);
-        LabDirectory.Replace($"{etcPve}/{file}", content);
+        var written = new GuestUids(directory, plan).OnWrite(writer, file, content);
+        return etcPve =>
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName($"{etcPve}/{file}")!);
+            LabDirectory.Replace($"{etcPve}/{file}", written);
+        };
     });
 
     /// <summary>Adds a line to a file; false when <paramref name="writer"/> has no quorum.</summary>

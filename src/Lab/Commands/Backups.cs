@@ -103,6 +103,7 @@ internal sealed class Backups(LabHost host)
             return Answer.Dies(255, $"{what} {vmid} already exists on node '{other.Host}'");
         }
 
+        if (new UsedGuestIds(host).Register(vmid) is { } used) { return Answer.Dies(255, used); }
         if (!new GuestDisk(host.Directory, isContainer, vmid).PutBack(archive))
         {
             return Answer.Dies(255, $"unable to restore {what} {vmid} - command 'tar xpf -' failed: exit code 2");
@@ -120,6 +121,7 @@ internal sealed class Backups(LabHost host)
             conf = conf.With(key, null);
         }
 
+        host.Uids.Adopt(host.Name, host.ConfPath(folder, vmid), conf);
         conf = conf.With("tags", arguments.Options.GetValueOrDefault("tags") ?? conf["tags"]);
         return host.Save(folder, vmid, conf.With("onboot", arguments.Options.GetValueOrDefault("onboot") ?? conf["onboot"]), "");
     }

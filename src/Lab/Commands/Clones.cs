@@ -69,6 +69,7 @@ internal sealed class Clones(LabHost host, Arguments arguments)
             return $"{(other.Kind is "lxc" ? "CT" : "VM")} {newId} already exists on node '{other.Host}'";
         }
 
+        if (new UsedGuestIds(host).Register(newId) is { } used) { return used; }
         Save(newId, GuestConf.Parse("lock: create\n"));
         return null;
     }

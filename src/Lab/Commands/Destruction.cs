@@ -51,6 +51,8 @@ internal sealed class Destruction(LabHost host, Arguments arguments)
             host.Guests.Kill(vmid);
         }
 
+        new UsedGuestIds(host).Record(vmid);
+
         // The volumes go first. What is left of the conf keeps the number taken until the end.
         host.Guests.Remove(vmid);
         files.Write(host.Name, host.ConfPath(Folder, vmid), "lock: destroyed\n");

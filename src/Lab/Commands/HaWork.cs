@@ -31,6 +31,8 @@ internal sealed class HaWork(LabHost host)
     /// </summary>
     private Answer Move(int vmid, bool isContainer, string target)
     {
+        var conf = new PlacedGuests(host.Directory, host.Plan).Find(vmid)?.Conf;
+        if (conf is not null && host.Uids.RefuseMigration(conf, target) is { } tooOld) { return Answer.Dies(255, tooOld); }
         if (isContainer && new Pct(host).StopHere(vmid) is Answer.Ends { Code: not 0 } stuck) { return stuck; }
         var ask = new MigrationAsk(target, IsOnline: !isContainer, IsRestart: false, WithLocalDisks: true, TimeSpan.Zero, IsForced: true);
         return new Migration(host, vmid, isContainer, ask).Run();

@@ -1,5 +1,6 @@
 using NannyOrleans.Lab.Cluster;
 using NannyOrleans.Lab.Guests;
+using NannyOrleans.Lab.Hosts;
 using NannyOrleans.Lab.Linux;
 
 namespace NannyOrleans.Lab.Commands;
@@ -28,6 +29,11 @@ internal sealed class LabHost
     public PveRelease Release { get; }
     public IGuests Guests { get; }
     public string Name => State.Name;
+
+    /// <summary>The version of its pve-manager, with the updates that it has installed.</summary>
+    public string Manager => InstalledManager.Read(Directory, Plan, Name);
+
+    public GuestUids Uids => new(Directory, Plan);
 
     /// <summary>The members it knows of: itself alone until corosync tells it more.</summary>
     public IReadOnlyList<PlannedHost> Members =>

@@ -35,6 +35,7 @@ internal static class MigrateCommand
         if (host.Plan.Hosts.All(h => h.Name != target)) { return Answer.Dies(255, $"no such cluster node '{target}'"); }
         var warnings = "";
         if (host.Conf(folder, vmid, ref warnings) is not { } conf) { return host.Missing(folder, vmid, 255); }
+        if (host.Uids.RefuseMigration(conf, target) is { } tooOld) { return Answer.Dies(255, tooOld); }
         var isRunning = isContainer ? host.Guests.Running().Contains(vmid) : new Guests.VirtualMachines(host.Directory, host.Plan).Pid(vmid) is not null;
         if (isContainer && isRunning && !arguments.Is("online") && !arguments.Is("restart")) { return Answer.Dies(255, "can't migrate running container without --online or --restart"); }
         var timeout = arguments.Options.GetValueOrDefault("timeout") is { } seconds ? int.Parse(seconds, CultureInfo.InvariantCulture) : UsualTimeout;

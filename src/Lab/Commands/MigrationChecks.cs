@@ -32,7 +32,7 @@ internal sealed class MigrationChecks(LabHost host, int vmid, GuestConf conf, Mi
 
             var storage = volume.Split(':')[0];
             if (Lacking(storage) is { } refusal) { return refusal; }
-            if (!(Storage(storage)["content"] ?? "").Split(',').Contains("rootdir"))
+            if (!host.Release.ContainerContent.Intersect((Storage(storage)["content"] ?? "").Split(',')).Any())
             {
                 return $"content type 'rootdir' is not available on storage '{storage}'";
             }

@@ -8,7 +8,7 @@ namespace NannyOrleans.Lab.Commands;
 /// <c>/nodes/N/qemu/ID/migrate</c> and <c>/nodes/N/lxc/ID/migrate</c>: what Proxmox VE says beforehand of where a guest could go.
 /// </summary>
 /// <remarks>
-/// Of a container it looks at HA's rules alone: its storages, snapshots and mount points are found out by the migration itself.
+/// Of a container it looks at HA's rules and its uid alone: the migration itself checks its storages, snapshots and mount points.
 /// </remarks>
 internal sealed class MigrationConditions(LabHost host, int vmid, GuestConf conf)
 {
@@ -22,7 +22,9 @@ internal sealed class MigrationConditions(LabHost host, int vmid, GuestConf conf
         var barred = new JsonObject();
         foreach (var node in Others)
         {
-            if (Blocking("ct", node) is { Count: > 0 } blocking) { barred[node] = PerlJson.Object(("blocking-ha-resources", blocking)); }
+            var against = host.Uids.AddRefusal([], conf, node);
+            if (Blocking("ct", node) is { Count: > 0 } blocking) { against["blocking-ha-resources"] = blocking; }
+            if (against.Count > 0) { barred[node] = against; }
             else { allowed.Add((JsonNode)node); }
         }
 
@@ -62,7 +64,7 @@ internal sealed class MigrationConditions(LabHost host, int vmid, GuestConf conf
     private JsonObject Against(
         string node, IReadOnlyList<MachineVolume> volumes, IReadOnlyList<ConfigSection> storages, LocalDevices devices)
     {
-        var row = new JsonObject();
+        var row = host.Uids.AddRefusal([], conf, node);
         var lacking = volumes.Where(v => v.IsAttached).Select(v => v.Storage).OfType<string>().Distinct()
             .Where(s => Storages.Refusal(storages, s, node) is not null).ToList();
         if (lacking.Count > 0) { row["unavailable_storages"] = Array(lacking.Select(s => JsonValue.Create(s))); }

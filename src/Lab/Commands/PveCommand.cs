@@ -80,7 +80,7 @@ internal static class PveCommand
             if (!host.State.IsOn) { return host.Unusable()!; }
             var kernel = File.ReadAllText($"{host.Directory.Host(host.Name)}/proc/sys/kernel/osrelease").Trim();
             return words.Length is 0
-                ? Commands.Answer.Says($"pve-manager/{host.Release.Manager}/{host.Release.RepoId} (running kernel: {kernel})\n")
+                ? Commands.Answer.Says($"pve-manager/{host.Manager}/{host.Release.RepoId} (running kernel: {kernel})\n")
                 : Commands.Answer.Dies(255, "nanny-lab: `pveversion` takes no options in this lab");
         }
 

@@ -64,7 +64,7 @@ internal sealed class Pvesh(LabHost host)
         return parts switch
         {
             ["version"] => Say(PerlJson.Object(
-                ("release", host.Release.Name), ("repoid", host.Release.RepoId), ("version", host.Release.Manager))),
+                ("release", host.Release.Name[..3]), ("repoid", host.Release.RepoId), ("version", host.Manager))),
             ["nodes"] => Say(Rows(host.Members.Select(h => With(Node(h.Name), "ssl_fingerprint", ApiRows.Fingerprint(h.Name))))),
             ["nodes", var node, "vzdump", "extractconfig"] when node == host.Name =>
                 SayOfBackup(new Backups(host).ExtractConfig(arguments.Options.GetValueOrDefault("volume", ""))),
@@ -194,7 +194,7 @@ internal sealed class Pvesh(LabHost host)
         var status = PerlJson.Object(
             ("cpu", 0), ("cpuinfo", cpu), ("idle", 0), ("ksm", PerlJson.Object(("shared", 0))), ("kversion", $"Linux {kernel} {version}"),
             ("loadavg", new JsonArray(m.Load[0], m.Load[1], m.Load[2])), ("memory", memory),
-            ("pveversion", $"pve-manager/{at.Release.Manager}/{at.Release.RepoId}"),
+            ("pveversion", $"pve-manager/{at.Manager}/{at.Release.RepoId}"),
             ("rootfs", PerlJson.Object(("avail", m.DiskAvailable), ("free", m.Disk - m.DiskUsed), ("total", m.Disk), ("used", m.DiskUsed))),
             ("swap", PerlJson.Object(("free", m.SwapFree), ("total", m.Swap), ("used", m.Swap - m.SwapFree))), ("uptime", m.Uptime), ("wait", 0));
         if (at.Release.Major >= 8)

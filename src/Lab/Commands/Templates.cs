@@ -46,7 +46,8 @@ internal sealed class Templates(LabHost host)
         if (held is null) { return timedOut!; }
         using (held)
         {
-            if (Refusal(vmid, volume, storage) is { } refusal) { return Answer.Dies(255, refusal); }
+            var refusal = Refusal(vmid, volume, storage) ?? new UsedGuestIds(host).Register(vmid);
+            if (refusal is not null) { return Answer.Dies(255, refusal); }
             host.Save(Folder, vmid, GuestConf.Parse("lock: create\n"), "");
             var task = HostTask.Begin(host.Directory, host.Name, "vzcreate", vmid);
             var conf = Conf(arguments).With("rootfs", $"{Clones.NewVolume(host, storage, vmid, 0)},size={size}G");
@@ -81,7 +82,7 @@ internal sealed class Templates(LabHost host)
         }
 
         if (Storages.Refusal(Storages.ReadFile(host.EtcPve), storage, host.Name) is { } unusable) { return unusable; }
-        if (!Takes(storage, "rootdir"))
+        if (!host.Release.ContainerContent.Any(content => Takes(storage, content)))
         {
             return $"400 Parameter verification failed.\nstorage: storage '{storage}' does not support container directories";
         }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using NannyOrleans.Lab.Cluster;
+using NannyOrleans.Lab.Guests;
 
 namespace NannyOrleans.Lab.Verbs;
 
@@ -11,7 +13,11 @@ internal static class FirstConf
         ["db-server-01"] = "db;prod",
     };
 
-    public static string For(PlannedGuest guest) => guest.Kind is "lxc" ? Container(guest) : Machine(guest);
+    public static string For(PlannedGuest guest, PveRelease release)
+    {
+        var text = guest.Kind is "lxc" ? Container(guest) : Machine(guest);
+        return GuestUids.AreKeptBy(release.Manager) ? GuestConf.Parse(text).With("meta", GuestUids.ForPlanned(guest.Vmid)).Format() : text;
+    }
 
     private static string Container(PlannedGuest guest) => string.Create(CultureInfo.InvariantCulture, $"""
         arch: amd64

@@ -535,7 +535,7 @@ internal sealed class LabVerbs(LabDirectory directory, Action<string> say)
         if (plan.Ceph is not null) { files.Add(new("ceph.conf", CephConf(plan))); }
         if (plan.IsClustered) { files.Add(new("corosync.conf", PmxcfsFiles.CorosyncConf(plan))); }
         files.AddRange(plan.Guests.Select(g => new KeyValuePair<string, string>(
-            $"nodes/{g.Node}/{(g.Kind is "lxc" ? "lxc" : "qemu-server")}/{g.Vmid}.conf", FirstConf.For(g))));
+            $"nodes/{g.Node}/{(g.Kind is "lxc" ? "lxc" : "qemu-server")}/{g.Vmid}.conf", FirstConf.For(g, plan.ReleaseOf(g.Node)))));
         return files;
     }
 
