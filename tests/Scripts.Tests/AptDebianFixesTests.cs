@@ -29,6 +29,26 @@ public sealed class AptDebianFixesTests
         Assert.Empty(found.Removed);
     }
 
+    [Fact]
+    public async Task A_fix_that_would_rebuild_the_initrd_waits()
+    {
+        await using var machine = await DebianMachine.Start(isContainer: false, "bookworm");
+        Package[] installed =
+        [
+            new("lab-ssh", "1") { PostInstall = "# no need for update-initramfs" },
+            new("lab-shell", "1") { Activates = "update-initramfs" },
+            new("lab-fsck", "1") { PostInstall = "[ ! -x /usr/sbin/update-initramfs ] || update-initramfs -u" },
+            new("lab-crypt-hooks", "1") { Fields = "Source: lab-crypt", Ships = "/usr/share/initramfs-tools/hooks/crypt" },
+            new("lab-crypt", "1"),
+        ];
+        await machine.Install([.. installed, new("proxmox-ve", "1")]);
+        await machine.PublishIn(Archive.Debian("bookworm"), installed);
+        await machine.PublishIn(Archive.Security("bookworm"), [.. installed.Select(package => package with { Version = "2" })]);
+        machine.Variables = ["NANNY_DEBIAN_FIXES=1"];
+
+        Assert.Equal(["lab-ssh 1 2"], (await machine.Patch("--host", "--security-only")).Succeeded().Changes);
+    }
+
     [Theory]
     [InlineData("lab-curl", "")]
     [InlineData("liblab-tls", "reload pvedaemon.service\nreload pveproxy.service\n")]

@@ -45,6 +45,21 @@ public sealed class AptSourceTests
     }
 
     [Fact]
+    public async Task The_installers_disc_does_not_block_updates()
+    {
+        await using var machine = await Start(Debian12);
+        await Offer(machine, Bookworm, Security);
+        var sources = $"deb cdrom:[Debian GNU/Linux 12.0.0 _Bookworm_ - DVD]/ bookworm main\n{machine.Read("/etc/apt/sources.list")}";
+        machine.Write("/etc/apt/sources.list", sources);
+
+        var found = (await machine.Patch()).Succeeded();
+
+        Assert.Equal(["lab-web 1.0 2.0"], found.Changes);
+        Assert.Contains("cdrom:", Assert.Single(found.Warnings), StringComparison.Ordinal);
+        Assert.Equal(sources, machine.Read("/etc/apt/sources.list"));
+    }
+
+    [Fact]
     public async Task A_release_that_becomes_oldstable_is_the_same_and_so_are_its_pockets_and_a_vendors_stable()
     {
         await using var machine = await Start(Debian12);

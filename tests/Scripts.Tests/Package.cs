@@ -32,6 +32,9 @@ internal sealed record Package(string Name, string Version)
     /// <summary>What runs after it is unpacked; null when nothing does.</summary>
     public string? PostInstall { get; init; }
 
+    /// <summary>The trigger of another package that it activates; null for none.</summary>
+    public string? Activates { get; init; }
+
     /// <summary>The answer, unless somebody gave another, to <c>NAME/answer</c>, which it asks by debconf; null when it asks nothing.</summary>
     public string? Asks { get; init; }
 
@@ -62,6 +65,11 @@ internal sealed record Package(string Name, string Version)
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(tree + Ships)!);
                 File.WriteAllText(tree + Ships, Name);
+            }
+
+            if (Activates is not null)
+            {
+                File.WriteAllText($"{tree}/DEBIAN/triggers", $"activate-noawait {Activates}\n");
             }
 
             if (Asks is not null)

@@ -9,7 +9,8 @@
 # Name and version of each fix that is waiting, and the task that saw it first.
 waiting_fixes=/var/lib/nanny-patch/waiting-fixes
 
-# These take effect by touching boot files, networking or storage, so they wait for a full upgrade. So do all sources of DKMS modules.
+# These take effect by touching boot files, networking or storage, so they wait for a full upgrade. So do all sources of DKMS modules,
+# and those of list_initrd_packages.
 risky_sources='systemd.*|udev|dbus.*|.*-microcode|firmware-.*|grub.*|shim.*|initramfs-tools|dracut|linux(-.*)?|dkms|nvidia-.*|zfs-linux'
 risky_sources="$risky_sources|lvm2|multipath-tools|open-iscsi|open-isns|libiscsi|ceph|openvswitch|ifupdown2?|frr|corosync|kronosnet"
 
@@ -37,12 +38,15 @@ plan_debian_fixes() {
 # Prints name and version of each fix. The installed version must be Debian's, and no repository of Proxmox may have the package.
 list_debian_fixes() {
     : >>"$work/superseded"
+    list_initrd_packages >"$work/in-initrd" 2>"$errors" || fail apt-failed "dpkg's lists of files can't be read."
     with_versions '
         function is_of_debian(name,   i) {
             for (i = 1; i <= count[name]; i++) if (of_proxmox[name, i]) return 0
             return maintainer[name] !~ /[Pp]roxmox/ && kind[name, now[name]] != "unknown" && version[name, now[name]] !~ /pve|pmx|bpo/
         }
+        FILENAME ~ /\/in-initrd$/ { is_in_initrd[$1] = 1; next }
         FILENAME ~ /\/query$/ {
+            if ($1 in is_in_initrd) is_risky[$6] = 1
             if ($2 != "'"$native"'" && $2 != "all") $1 = $1 ":" $2
             source[$1] = $6; maintainer[$1] = $8
             if ($6 ~ /^('"$risky_sources"')$/ || $1 ~ /-dkms$/) is_risky[$6] = 1
@@ -60,8 +64,18 @@ list_debian_fixes() {
                     break
                 }
             }
-        }' "$work/query" "$work/superseded" "$work/holds" "$work/excluded"
+        }' "$work/in-initrd" "$work/query" "$work/superseded" "$work/holds" "$work/excluded"
 }
+
+# Prints the installed packages that add to the initrd, or rebuild it by a trigger or a command. No trial boot would follow at night.
+list_initrd_packages() (
+    set +f
+    cd /var/lib/dpkg/info || exit
+    {
+        grep -lE '^(/usr/share|/etc)/initramfs-tools/.|^/usr/lib/dracut/.' -- *.list
+        grep -lE '^[^#]*(update-initramfs|dracut)' -- *.triggers *.preinst *.postinst *.postrm
+    } 2>/dev/null | sed 's/[.][a-z]*$//; s/:.*//'
+)
 
 keep_to_fixes_of_leader() {
     {

@@ -28,6 +28,18 @@ refresh_lists() {
  Updates come from the other repositories alone."
 }
 
+# Debian's installer leaves its DVD among the sources. It never has updates, but fails each refresh, and apt may ask for it to be inserted.
+hide_disc_sources() {
+    source_list=/etc/apt/sources.list
+    disc='^[[:space:]]*deb(-src)?[[:space:]]+(\[[^]]*\][[:space:]]*)?cdrom:'
+    grep -qsE "$disc" "$source_list" || return 0
+    {
+        sed -E "s/$disc/# &/" "$source_list" >"$work/sources.list" \
+            && printf 'Dir::Etc::SourceList "%s";\nAPT::Get::List-Cleanup "false";\n' "$work/sources.list" >>"$work/apt.conf"
+    } 2>"$errors" || fail_to_write 'the configuration for apt'
+    warn "The installation disc in $source_list was ignored, because it never has updates. Remove the line with \"cdrom:\" there."
+}
+
 # "stable" becomes "oldstable" and stays the same release. apt accepts that by itself since 2.1.10.
 all_lists_are_fetched() {
     if [ -n "${is_offline:-}" ]; then
@@ -93,7 +105,7 @@ judge_sources() {
         -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= \
         --format '$(FILENAME)	$(METAKEY)	$(SITE)	$(RELEASE)	$(COMPONENT)	$(ARCHITECTURE)	$(SOURCESENTRY)	$(DESCRIPTION)' \
         'Created-By: Packages' >"$work/targets" 2>"$work/targets-log" 3>&- || return 1
-    LC_ALL=C awk -F '\t' -v OFS='\t' -v host="$host" -v native="$native" "$source_functions" \
+    LC_ALL=C awk -F '\t' -v OFS='\t' -v host="$host" -v native="$native" -v own_list="$work/sources.list" "$source_functions" \
         "$work/config" "$work/before" "$work/log" "$work/targets" >"$work/sources" 2>"$errors" || fail_to_write 'the list of sources'
     while IFS='	' read -r finding value _; do
         case $finding in
@@ -261,7 +273,10 @@ source_functions='
         return installed_number && number(field["Version"] "") == installed_number
     }
 
-    function source_in_file(   entry) { entry = $7; sub(/:[0-9]+$/, "", entry); return source " in " entry }
+    function source_in_file(   entry) {
+        entry = $7; sub(/:[0-9]+$/, "", entry)
+        return source " in " (entry == own_list ? "/etc/apt/sources.list" : entry)
+    }
 
     # Backports and mirrors are told apart from the distribution itself, which alone says what components the machine uses.
     function judge_origin(   origin, name) {

@@ -8,6 +8,7 @@ main() {
     begin_downloads
     configure
     hide_block_file
+    hide_disc_sources
     wait_for_dpkg
     look_before
     refuse_unfinished_upgrade
