@@ -142,15 +142,31 @@ If they have moved, run \"docker compose up -d --force-recreate\" at the new pla
     home='' user=''
     compare_files && return
 
-    # "~" and $HOME in the files are those of who has started the project: most often the owner of its directory.
-    first_difference=$difference
-    user=$(stat -c %U "$directory" 2>/dev/null)
-    home=$(awk -F : -v user="$user" '$1 == user && $3 != 0 { print $6; exit }' /etc/passwd)
-    if [ -n "$home" ] && compare_files; then
-        while read -r chosen; do printf 'compose:%s/%s\t%s\t%s\n' "$project" "$chosen" "$user" "$home"; done <"$work/chosen" >>"$work/homes"
-        return
-    fi
-    leave_all_alone files-differ "$first_difference"
+    # "~" and $HOME in the files are those of the user who has started the project.
+    first_difference=$difference mounted=''
+    list_possible_starters >"$work/starters"
+    while IFS='	' read -r user home mount <&5; do
+        if compare_files; then
+            while read -r chosen; do printf 'compose:%s/%s\t%s\t%s\n' "$project" "$chosen" "$user" "$home"; done \
+                <"$work/chosen" >>"$work/homes"
+            return
+        fi
+        [ -n "$mounted" ] || mounted=${mount:+It mounts $mount, so run Compose as $user, because \"~\" is another directory for root. }
+    done 5<"$work/starters"
+    leave_all_alone files-differ "$mounted$first_difference"
+}
+
+# Prints name and home directory of each user in whose home the project has a mount, with that mount, and of its directory's owner.
+list_possible_starters() {
+    project=$project awk -F '\t' "$container_fields"'container() && project == ENVIRON["project"] { print id }' "$work/containers" \
+        | xargs timeout 60 docker container inspect --format '{{range .Mounts}}{{println .Source}}{{end}}' >"$work/mounted" 2>/dev/null 3>&-
+    owner_name=$(stat -c %U "$directory" 2>/dev/null) awk -F : -v OFS='\t' '
+        FILENAME == ARGV[1] { mount[++count] = $0; next }
+        $3 == 0 || $6 !~ /^\/./ { next }
+        {
+            for (i = 1; i <= count && index(mount[i] "/", $6 "/") != 1; i++) continue
+            if ((i <= count && $3 >= 1000) || $1 == ENVIRON["owner_name"]) print $1, $6, ($3 >= 1000 ? mount[i] : "")
+        }' "$work/mounted" /etc/passwd | head -n 5
 }
 
 # True when the files say what runs; else it sets difference. What Compose renders has passwords in it: it stays in the run's directory.

@@ -147,6 +147,23 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
 
     [Fact]
     [Long]
+    public async Task A_project_of_root_that_a_user_has_started_keeps_that_users_home()
+    {
+        await Begin(2, Shop, """
+            echo 'ann:x:1000:1000::/home/ann:/bin/sh' >>/etc/passwd; mkdir -p /home/ann/config; echo mine >/home/ann/config/file
+            printf 'services:\n  web:\n    volumes: ["~/config:/config"]\n' >compose.override.yml
+            HOME=/home/ann DOCKER_CONFIG=/root/.docker docker compose up -d
+            """);
+        await Push("two");
+
+        await Run("apply", null);
+
+        Assert.Equal("two", await Versions("web-1"));
+        Assert.Equal("mine", await Shell("docker exec shop-web-1 busybox cat /config/file"));
+    }
+
+    [Fact]
+    [Long]
     public async Task Of_three_projects_one_is_updated_one_is_rolled_back_and_held_and_one_can_not_be_pulled()
     {
         await Begin(7, Shop, """
