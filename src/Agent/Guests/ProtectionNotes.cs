@@ -19,6 +19,9 @@ internal sealed class ProtectionNotes(Host host, TimeProvider clock)
     /// <summary>The kind of a note that says that a snapshot or backup is to be kept, until Proxmox VE has taken that. No alert.</summary>
     public const string ToKeep = "to-keep";
 
+    /// <summary>The kind of a note that says that the sweep is to remove a snapshot before its date. No alert.</summary>
+    public const string ToRemove = "to-remove";
+
     private readonly string folder = Path.Combine(host.State, "protection-notes");
 
     /// <summary>A text that changes when a note is added or removed.</summary>
@@ -50,7 +53,8 @@ internal sealed class ProtectionNotes(Host host, TimeProvider clock)
     /// <summary>The notes for the server, the newest first; null when there are none.</summary>
     public ProtectionNote[]? Alerts()
     {
-        var alerts = All().Where(stored => stored.Note.Kind is not ToKeep).OrderByDescending(stored => stored.At).ToArray();
+        var alerts = All().Where(stored => stored.Note.Kind is not (ToKeep or ToRemove))
+            .OrderByDescending(stored => stored.At).ToArray();
         if (alerts is [])
         {
             return null;

@@ -178,6 +178,14 @@ internal sealed record PveGuest(PveNode Node, Vmid Vmid)
         }
     }
 
+    /// <summary>Removes one of our snapshots. If that fails, the sweep keeps trying.</summary>
+    public async Task RemoveSoon(string snapshot)
+    {
+        Node.Notes.Write(new(Vmid, ProtectionNotes.ToRemove, snapshot, string.Empty));
+        await Remove(point => point.Name == snapshot);
+        Node.Notes.Remove(Vmid, ProtectionNotes.ToRemove, snapshot);
+    }
+
     /// <summary>Whether nothing needs this snapshot of ours beyond its end.</summary>
     public bool MayRemove(GuestSnapshots file, RestorePoint snapshot) =>
         !snapshot.Kept && !file.IsRollingBack && file.Ours().Contains(snapshot)

@@ -102,7 +102,8 @@ internal sealed partial class SnapshotSweep(PveNode node, JobRuntime jobs, ILogg
     private async Task SweepGuest(PveGuest guest, GuestSnapshots file, IReadOnlyList<StorageCfg> storages, bool isShort)
     {
         var now = node.Clock.GetUtcNow();
-        var due = Array.FindAll(file.Ours(), point => (point.Until < now || isShort) && guest.MayRemove(file, point));
+        bool IsUnwanted(RestorePoint point) => point.Until < now || node.Notes.Has(guest.Vmid, ProtectionNotes.ToRemove, point.Name);
+        var due = Array.FindAll(file.Ours(), point => (IsUnwanted(point) || isShort) && guest.MayRemove(file, point));
 
         // The sweep knows no windows and freezes. A removal that stops a VM is left to its next update, which does; only a storage that
         // fills up is worse.
@@ -140,6 +141,10 @@ internal sealed partial class SnapshotSweep(PveNode node, JobRuntime jobs, ILogg
         {
             // The guest has left, or its file can't be read just now.
             isOver = age > TimeSpan.FromDays(1);
+        }
+        else if (note.Kind is ProtectionNotes.ToRemove)
+        {
+            isOver = (await guest.Read()).Ours().All(point => point.Name != note.About);
         }
         else if (note.Kind is ProtectionNote.Frozen)
         {

@@ -126,17 +126,18 @@ internal sealed class ProjectTurns(ProtectedUpdate whole, JournalEntry entry, Pa
         return whole.Saving!.Of(whole.Policy with { Method = ProtectionMethod.Snapshot }, journal, job.Id);
     }
 
-    // ZFS goes back only to the newest snapshot, so this one would stand in the way of the task's.
+    // ZFS goes back only to the newest snapshot, so this one would stand in the way of the task's. After a rollback, Proxmox VE refuses
+    // the removal until a replicated guest has been replicated again.
     private async Task<string> Remove(RestorePoint snapshot)
     {
         try
         {
-            await whole.Guest!.Remove(point => point.Name == snapshot.Name);
+            await whole.Guest!.RemoveSoon(snapshot.Name);
             return string.Empty;
         }
         catch (StepException failure)
         {
-            return failure.Message;
+            return $"snapshot {snapshot.Name} will be removed later: {failure.Message}";
         }
     }
 }

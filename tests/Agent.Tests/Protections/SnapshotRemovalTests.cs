@@ -33,6 +33,22 @@ public sealed class SnapshotRemovalTests : IDisposable
     }
 
     [Fact]
+    public async Task The_sweep_repeats_a_removal_that_has_to_wait_for_a_replication()
+    {
+        host.Container(OnZfs + Snapshot(7));
+        host.Free("zfs", 50, 100);
+        host.Files.Write("on-delsnapshot", "rm $root/on-delsnapshot; echo 'it is needed by a replication job' >&2; exit 255");
+        await Assert.ThrowsAsync<StepException>(() => host.Guest.RemoveSoon(Old));
+        Assert.Null((await host.Inventory()).Host!.ProtectionNotes);
+
+        await host.Sweep();
+        await host.Sweep();
+
+        Assert.Empty((await host.Guest.Read()).Ours());
+        Assert.Empty(host.Node.Notes.All());
+    }
+
+    [Fact]
     public async Task An_update_prunes_nothing_of_a_guest_whose_rollback_has_not_finished()
     {
         host.Container("tags: nanny-rolling-back\n" + OnZfs + Snapshot(-1));
