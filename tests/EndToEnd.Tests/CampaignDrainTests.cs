@@ -90,6 +90,36 @@ public sealed class CampaignDrainTests
         Assert.Contains("Finished.", timeline);
     }
 
+    [Fact]
+    [Long] // MigrationBoundariesTests and ExhaustiveTests have the rule
+    public async Task An_update_that_gives_guests_a_uid_reaches_all_nodes_before_the_first_is_drained()
+    {
+        const string Snapshot = "nanny-01JDMT2Q4N0000000000000001";
+        const string Description = "NannyOrleans removes this snapshot after 2099-01-01 00:00 UTC. Made before an update by admin";
+        const string BeforeUids = """
+            host 1 pve1 10.99.0.11 9.2.32
+            host 2 pve2 10.99.0.12 9.2.32
+            host 3 pve3 10.99.0.13 9.2.32
+            guest 100 lxc pve1 on web-server-01
+            guest 200 qemu pve1 on app
+            ha 100
+
+            """;
+        Cluster.NeedContainers();
+        await using var lab = await CampaignLab.Up(["pve1", "pve2", "pve3"], BeforeUids, containers: 2);
+        await lab.Lab.Verb("conf", "200", "scsi0", "local-lvm:vm-200-disk-0,size=4G");
+        await lab.Lab.OnHost("pve1", "qm", "snapshot", "200", Snapshot, "--description", Description);
+        string[] nodes = ["--node", "pve1", "--node", "pve2", "--node", "pve3"];
+
+        var timeline = await lab.Ctl(
+            ["rolling-update", "start", "lab", "--mode", "apply", .. nodes, "--settle-seconds", "1", "--remove-snapshots"]);
+
+        TestContext.Current.TestOutputHelper?.WriteLine(timeline);
+        Assert.Matches(
+            "(?s)pve3 is updated.*Removing the snapshots.*All guests have left pve1.*Rebooting pve1.*Rebooting pve3.*Finished", timeline);
+        Assert.Contains("uid=", await lab.Lab.OnHost("pve1", "qm", "config", "200"));
+    }
+
     private static string?[] Ways(JsonNode plan) =>
     [
         .. plan["nodes"]![0]!["guests"]!.AsArray().OrderBy(guest => (int)guest!["vmid"]!).Select(guest => (string?)guest!["way"]),

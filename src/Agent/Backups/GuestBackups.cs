@@ -87,6 +87,11 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
 
         var current = await guest.ReadOnAnyNode();
         var saved = GuestConf.Parse(current.Type, text);
+        if (saved.Uid is not null && current.Conf.Uid is not null)
+        {
+            return saved.Uid == current.Conf.Uid;
+        }
+
         var isSpare = SpareTags.Kept(current.Conf.Tags) is not null; // a restore has given it a new UUID
         if (saved.SmbiosUuid is not null && current.Conf.SmbiosUuid is not null && !isSpare)
         {

@@ -53,10 +53,11 @@ internal sealed class GuestNumbers(PveNode node)
         taken.UnionWith(await WithBackups());
         taken.UnionWith(await NamedInFiles());
         taken.UnionWith(ClusterFiles.ParseVmList(await node.Text("/etc/pve/.vmlist")).Keys);
+        var used = ReadUsed(await node.Text("/etc/pve/virtual-guest/used-guest-ids"));
         for (var offset = 0; offset < upper - lower; offset++)
         {
             var vmid = new Vmid(fromTop ? upper - 1 - offset : lower + offset);
-            if (!taken.Contains(vmid))
+            if (!taken.Contains(vmid) && !used.Exists(range => range.First <= vmid.Value && vmid.Value <= range.Last))
             {
                 return vmid;
             }
@@ -73,6 +74,22 @@ internal sealed class GuestNumbers(PveNode node)
         var lower = int.TryParse(SubKeys.Get(range, "lower"), CultureInfo.InvariantCulture, out var first) ? first : Vmid.Smallest;
         var upper = int.TryParse(SubKeys.Get(range, "upper"), CultureInfo.InvariantCulture, out var end) ? end : DefaultUpper;
         return (Math.Max(lower, Vmid.Smallest), Math.Clamp(upper, Vmid.Smallest, Vmid.Largest + 1));
+    }
+
+    // With next-id's unique and enforce, Proxmox VE refuses every ID that it has recorded here, one ID or range in each line.
+    private static List<(int First, int Last)> ReadUsed(string text)
+    {
+        var ranges = new List<(int, int)>();
+        foreach (var ends in text.Split('\n').Select(line => line.Split('-')))
+        {
+            if (int.TryParse(ends[0], CultureInfo.InvariantCulture, out var first)
+                && int.TryParse(ends[^1], CultureInfo.InvariantCulture, out var last))
+            {
+                ranges.Add((first, last));
+            }
+        }
+
+        return ranges;
     }
 
     // Any run of digits counts. A number that is skipped for nothing does no harm.

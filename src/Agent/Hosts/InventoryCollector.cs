@@ -288,6 +288,7 @@ internal sealed class InventoryCollector(Host host, NodeName node, BoundedReads 
             Unprivileged = conf.Unprivileged,
             OnBoot = conf.OnBoot,
             SmbiosUuid = conf.SmbiosUuid,
+            Uid = conf.Uid,
             QemuAgent = conf.QemuAgent,
             Entrypoint = conf.Entrypoint,
             HasNoShell = Containers.HasNoShell(vmid),

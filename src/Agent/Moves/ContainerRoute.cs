@@ -15,7 +15,7 @@ internal static class ContainerRoute
     /// <param name="vmid">The container.</param>
     /// <param name="text">Its file.</param>
     /// <param name="rules">What else decides.</param>
-    /// <param name="others">What Proxmox VE says of HA's rules about other guests (<c>GET /nodes/NODE/lxc/VMID/migrate</c>); null when none is about it.</param>
+    /// <param name="others">Proxmox VE's answer to <c>GET /nodes/NODE/lxc/VMID/migrate</c>; null when it was not asked.</param>
     /// <param name="without">Snapshots that are taken as removed; null for none.</param>
     /// <exception cref="JsonException"><paramref name="others"/> is no such answer.</exception>
     public static GuestRoute Read(Vmid vmid, string text, MoveRules rules, string? others, string[]? without = null)
@@ -36,7 +36,7 @@ internal static class ContainerRoute
             {
                 everywhere.Add($"there is no storage {volume.Storage}, which {volume.Key} is on");
             }
-            else if (storage.Content.Count > 0 && !storage.Content.Contains("rootdir") && volume.Snapshot is null)
+            else if (storage.Content.Count > 0 && !storage.Content.Any(type => type is "rootdir" or "ct-vol") && volume.Snapshot is null)
             {
                 everywhere.Add($"storage {volume.Storage}, which {volume.Key} is on, is not for containers");
             }
@@ -70,10 +70,17 @@ internal static class ContainerRoute
         }
 
         var used = volumes.Select(volume => volume.Storage).Distinct().ToList();
-        return others is null ? rules.Route(GuestType.Lxc, vmid, everywhere, There, copied) : LenientJson.Read(others, "what Proxmox VE says of moving it", root =>
-            LenientJson.Property(root, "allowed-nodes") is { } allowed
-                ? rules.Route(GuestType.Lxc, vmid, everywhere, node => There(node) ?? NodeBars.Of(node, allowed, LenientJson.Property(root, "not-allowed-nodes")), copied)
-                : throw new JsonException("there are no allowed-nodes in it"));
+        return others is null
+            ? rules.Route(GuestType.Lxc, vmid, everywhere, There, copied)
+            : LenientJson.Read(others, "what Proxmox VE says of moving it", WithAnswer);
+
+        GuestRoute WithAnswer(JsonElement root)
+        {
+            var allowed = LenientJson.Property(root, "allowed-nodes") ?? throw new JsonException("there are no allowed-nodes in it");
+            var notAllowed = LenientJson.Property(root, "not-allowed-nodes");
+            var route = rules.Route(GuestType.Lxc, vmid, everywhere, node => There(node) ?? NodeBars.Of(node, allowed, notAllowed), copied);
+            return route with { Refusals = NodeBars.Refusals(rules.Others, notAllowed) };
+        }
 
         string? There(NodeName node) => used.Select(storage => rules.Missing(storage, node)).FirstOrDefault(why => why is not null);
     }

@@ -136,14 +136,17 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
             return WithAndWithoutOurSnapshots(type, text, without => VmRoute.Read(vmid, answer, conf, rules, onZfs, without));
         }
 
-        // The answer about a container has nothing but HA's rules in it.
-        var others = rules.Ha.Manages(type, vmid) is not false && rules.Affinity.DependsOnOthers(type, vmid) ? await Asked(guest, files, "lxc", cancellationToken) : null;
+        // The answer about a container only covers HA's rules and the nodes' versions. Outside HA, a migration that is refused for a
+        // version fails before the container stops, so that isn't worth the time of asking.
+        var isAsked = rules.Ha.Manages(type, vmid) is not false && (conf.Uid is not null || rules.Affinity.DependsOnOthers(type, vmid));
+        var others = isAsked ? await Asked(guest, files, "lxc", cancellationToken) : null;
         return WithAndWithoutOurSnapshots(type, text, without => ContainerRoute.Read(vmid, text, rules, others, without));
     }
 
     private GuestRoute WithAndWithoutOurSnapshots(GuestType type, string text, Func<string[], GuestRoute> routeWithout)
     {
         var route = routeWithout([]);
+        ExpireRefusal(route);
         if (route.Barred.Count is 0 || OurSnapshots?.Invoke(type, text) is not ({ Length: > 0 } names, var obstacle))
         {
             return route;
@@ -164,6 +167,18 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
                 Obstacle = obstacle,
             },
         };
+    }
+
+    // The update of another node ends a refusal without changing any file here.
+    private void ExpireRefusal(GuestRoute route)
+    {
+        lock (known)
+        {
+            if (route.Refusals is not null && clock.GetElapsedTime(known.GetValueOrDefault(route.Vmid).At) >= RefusalLasts)
+            {
+                known.Remove(route.Vmid);
+            }
+        }
     }
 
     // Asked each time: a snapshot of another tool changes no file of Proxmox VE.
@@ -218,4 +233,5 @@ internal sealed class TakeDownLook(Host host, NodeName node, BoundedReads reads,
     private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RoundLimit = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Lasts = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RefusalLasts = TimeSpan.FromSeconds(30);
 }

@@ -41,7 +41,8 @@ internal static class VmRoute
             Take(disk);
         }
 
-        return rules.Route(GuestType.Qemu, vmid, everywhere, There, copied);
+        var route = rules.Route(GuestType.Qemu, vmid, everywhere, There, copied);
+        return route with { Refusals = NodeBars.Refusals(rules.Others, LenientJson.Property(root, "not_allowed_nodes")) };
 
         void Take(JsonElement disk)
         {
@@ -121,26 +122,4 @@ internal static class VmRoute
             _ => $"a live migration would destroy the {names.Length} ZFS snapshots of {volume} ({names[0]} to {names[^1]})",
         };
     }
-}
-
-/// <summary>What Proxmox VE has against single nodes, in its answers of both kinds of guests.</summary>
-internal static class NodeBars
-{
-    /// <summary>Why a node is not allowed, in a person's words; null when it is. What is not understood is against it all the same.</summary>
-    public static string? Of(NodeName node, JsonElement? allowed, JsonElement? notAllowed)
-    {
-        var reasons = LenientJson.Members(LenientJson.Property(notAllowed, node.Value)).Select(Reason).OfType<string>().ToList();
-        return reasons.Count > 0 ? string.Join("; ", reasons) : LenientJson.Texts(allowed).Contains(node.Value) ? null : "Proxmox VE does not allow it";
-    }
-
-    private static string? Reason(JsonProperty bar) => bar.Name switch
-    {
-        "unavailable_storages" => Some("it has no storage", LenientJson.Texts(bar.Value)),
-        "unavailable-resources" => Some("it has no mapped device for", LenientJson.Texts(bar.Value)),
-        "blocking-ha-resources" => Some("HA's rules keep it apart from", [.. LenientJson.Items(bar.Value).Select(one =>
-            LenientJson.Text(one, "cause") is "node-affinity" ? "that host" : LenientJson.Text(one, "sid") ?? "another guest")]),
-        _ => $"Proxmox VE does not allow it ({bar.Name})",
-    };
-
-    private static string? Some(string words, IReadOnlyList<string> list) => list.Count is 0 ? null : $"{words} {string.Join(", ", list.Distinct())}";
 }

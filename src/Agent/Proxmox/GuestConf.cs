@@ -69,6 +69,9 @@ internal sealed record GuestConf
     /// <summary>The uuid of <c>smbios1</c>, lower case; null for a CT, and when absent.</summary>
     public string? SmbiosUuid { get; private set; }
 
+    /// <summary>The <c>uid</c> of <c>meta</c>, which pve-manager 9.2.33 and later assign at their first write; null when absent.</summary>
+    public string? Uid { get; private set; }
+
     /// <summary>Whether <c>agent</c> is on; null for a CT.</summary>
     public bool? QemuAgent { get; private set; }
 
@@ -176,6 +179,7 @@ internal sealed record GuestConf
                 case "unprivileged" when isContainer: conf.Unprivileged = IsOn(value); break;
                 case "agent" when !isContainer: conf.QemuAgent = IsOn(SubKeys.Get(value, "enabled", bare: true)); break;
                 case "smbios1" when !isContainer: conf.SmbiosUuid = Smbios.Uuid(SubKeys.Get(value, "uuid").ToString()); break; // never base64, unlike the rest
+                case "meta": conf.Uid = SubKeys.Get(value, "uid") is { Length: > 0 } uid ? Plain(uid, 64) : null; break;
                 case "features" when isContainer: conf.UsesFuse |= IsOn(SubKeys.Get(value, "fuse")); break;
                 case "lxc.mount.entry" or ['d', 'e', 'v', ..] when isContainer: conf.UsesFuse |= NamesFuseDevice(value); break;
                 default: TakeNumbered(key, value); break;

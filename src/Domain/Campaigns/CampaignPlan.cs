@@ -99,7 +99,8 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
             return new(order, [], count.Value?.View(), unfit);
         }
 
-        var nodes = wanted.Select(node => NodePlan.Of(order, node, picture, count, now)).ToArray();
+        var updated = MigrationBoundaries.Update(picture, MigrationBoundaries.ListUpdated(order, picture));
+        var nodes = wanted.Select(node => NodePlan.Of(order, node, updated, count, now)).ToArray();
         string[] notes = order.Mode is PatchMode.DryRun
             ? []
             : [.. CephGates.Notes(order, picture, now), .. BootGates.Notes(order, picture)];

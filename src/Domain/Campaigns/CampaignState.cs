@@ -66,13 +66,13 @@ public sealed record CampaignState
         {
             foreach (var node in Nodes)
             {
-                if (!node.Step.IsEnd())
+                if (!node.Step.IsEnd() && !node.IsPostponed)
                 {
                     return node;
                 }
             }
 
-            return null;
+            return Nodes.FirstOrDefault(node => node.IsPostponed);
         }
     }
 }
@@ -187,6 +187,14 @@ public sealed record NodeProgress(NodeName Node, NodeStep Step)
     /// <summary>Whether it only fails them because a service waits for its passphrase.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool NeedsPassphrase { get; init; }
+
+    /// <summary>Whether it is updated, and gets a second turn for its reboot once the other nodes are updated.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WaitsForOthers { get; init; }
+
+    /// <summary>Whether it is between those two turns.</summary>
+    [JsonIgnore]
+    public bool IsPostponed => WaitsForOthers && Step is NodeStep.Pending;
 }
 
 /// <summary>Something that was asked of an agent or of the control plane, or is to be; its id makes asking twice harmless.</summary>

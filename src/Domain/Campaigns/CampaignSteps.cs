@@ -15,6 +15,7 @@ internal static partial class CampaignSteps
         return node.Step switch
         {
             _ when OutOfTime(campaign, node, now) is { } note => LeaveForNextTime(campaign, node with { Note = note }, now),
+            NodeStep.Pending when node.IsPostponed => PostponedReboots.Resume(campaign, node, now),
             NodeStep.Pending when campaign.Order!.ByHand => BeginByHand(campaign, node, picture, now),
             NodeStep.Pending => campaign.Go(node with { Agent = seen?.Agent }, NodeStep.Preflight, $"Checking {node.Node}.", now),
             NodeStep.Preflight when campaign.Order!.RemoveKernel is not null => AtGates(
@@ -39,6 +40,7 @@ internal static partial class CampaignSteps
             NodeStep.Ready when node.RestartedDaemons is not null =>
                 AtGates(campaign, node, Gates.BeforeTakeDown(campaign, node.Node, picture, now), now,
                     () => CephSteps.BeginRestart(campaign, node, picture, now, next)),
+            NodeStep.Ready when PostponedReboots.BeforeDrain(campaign, node, picture, now) is { } postponed => postponed,
             NodeStep.Ready when GuestProbes.AreWanted(campaign, node, picture, now) && !WasRebooted(node, seen, now)
                 && Gates.BeforeTakeDown(campaign, node.Node, picture, now).Hold() =>
                 GuestProbes.Renew(campaign, node, picture, next(), now),
@@ -136,6 +138,7 @@ internal static partial class CampaignSteps
         var needed = TimeSpan.FromSeconds(node.Guests is null ? order.Limits.RebootSeconds : 0);
         return node.Step switch
         {
+            NodeStep.Pending when node.IsPostponed => null, // it is updated, so only the time for its reboot counts
             NodeStep.Pending or NodeStep.Preflight when now >= slots.First(slot => slot.Node == node.Node).StartBy =>
                 $"{node.Node} would not be done by the end of the window.",
             NodeStep.Pending when campaign.Nodes.Any(one => one.Node == order.Canary && one.Step is NodeStep.Skipped) =>
@@ -420,6 +423,11 @@ internal static partial class CampaignSteps
         if (node.CephDaemons is not null && CephSteps.Away(campaign, node, picture.Find(node.Node), now) is { } away)
         {
             gates = [.. gates, new(CephGates.Gate, GateVerdict.Wait, away)];
+        }
+
+        if (gates.Hold() && node is { WaitsForOthers: true, Failed: false, Rebooted: false })
+        {
+            return campaign.Go(node with { Guests = null }, NodeStep.Pending, $"{node.Node} waits for its reboot.", now);
         }
 
         return gates.Hold()

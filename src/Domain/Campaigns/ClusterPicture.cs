@@ -160,6 +160,10 @@ public sealed record NodePicture
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? PveRelease { get; init; }
 
+    /// <summary>The version of its pve-manager, such as 9.3.1; null without a report.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? PveVersion { get; init; }
+
     /// <summary>The release of its Debian, such as 13, however old the report is. It is known also when <c>pveversion</c> fails.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DebianRelease { get; init; }
@@ -270,6 +274,10 @@ public sealed record GuestPicture(Vmid Vmid, GuestType Type, string Name, GuestS
     /// <summary>Where Proxmox VE would let it go; null when that is not known, or was asked before the guest changed.</summary>
     public GuestRoute? Route { get; init; }
 
+    /// <summary>Its route before <see cref="GuestRoute.Refusals"/> were added to the barred nodes; null when it has none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public GuestRoute? UnrefusedRoute { get; init; }
+
     /// <summary>Whether HA is moving it at the moment (<c>migrate</c> while it runs, <c>relocate</c> with a stop).</summary>
     public bool IsMovedByHa => HaManaged is true && HaState is "migrate" or "relocate" or "request_start_balance";
 
@@ -284,4 +292,15 @@ public sealed record GuestPicture(Vmid Vmid, GuestType Type, string Name, GuestS
 
     /// <summary>Its tags.</summary>
     public IReadOnlyList<string> Tags { get; init; } = [];
+
+    /// <summary>Gives it the route that its agent has reported, with the nodes that refuse it barred too.</summary>
+    public GuestPicture WithRoute(GuestRoute? route) => route?.Refusals is { Count: > 0 } refusals
+        ? this with { Route = route.Bar(refusals), UnrefusedRoute = route }
+        : this with { Route = route, UnrefusedRoute = null };
+
+    internal bool IsRefusedBy(NodeName node) => UnrefusedRoute?.Refusals?.ContainsKey(node) is true;
+
+    internal GuestPicture WithoutRefusalsOf(IEnumerable<NodeName> nodes) => UnrefusedRoute is { Refusals: { } refusals } route
+        ? WithRoute(route with { Refusals = refusals.ExceptBy(nodes, refusal => refusal.Key).ToDictionary() })
+        : this;
 }

@@ -98,6 +98,7 @@ public static class ClusterPictures
             ZfsPools = report.Host?.ZfsPools,
             MemoryBytes = memory?.TotalBytes,
             MemoryFreeBytes = memory is null ? null : memory.TotalBytes - memory.UsedBytes,
+            PveVersion = report.PveVersion?.Split('/').ElementAtOrDefault(1),
             PveRelease = release,
             DebianRelease = debian,
             WatchesOnly = watchesOnly,
@@ -106,7 +107,7 @@ public static class ClusterPictures
             AgentVersion = report.AgentVersion,
             // The last list is kept when a newer one could not be made: it is not of now.
             Guests = inventory.GuestsAt == inventory.ReceivedAt
-                ? [.. (report.Guests ?? []).Select(guest => Guest(index, guest, FindRoute(guest), server))]
+                ? [.. (report.Guests ?? []).Select(guest => Guest(index, guest, server).WithRoute(FindRoute(guest)))]
                 : null,
             Storages = report.Storages,
             AnswersTakeDown = Capability.Has(report, Capability.TakeDown),
@@ -130,7 +131,7 @@ public static class ClusterPictures
     private static bool IsWithoutCeph(CephSeen? ceph) =>
         ceph is { Health: null, Problem: { } problem } && problem.Contains("binary not installed", StringComparison.Ordinal);
 
-    private static GuestPicture Guest(ClusterIndex index, GuestSeen guest, GuestRoute? route, Vmid? server)
+    private static GuestPicture Guest(ClusterIndex index, GuestSeen guest, Vmid? server)
     {
         return new(guest.Vmid, guest.Type, guest.Name, guest.Status)
         {
@@ -141,7 +142,6 @@ public static class ClusterPictures
             HaManaged = guest.HaManaged,
             HaState = guest.HaState,
             HaFailback = guest.HaFailback,
-            Route = route,
             Lock = guest.Lock,
             MemoryBytes = guest.MemoryBytes,
             Pinned = guest.Pinned,

@@ -182,6 +182,13 @@ internal static class Draining
             return Waiting(campaign, node, [new("room", GateVerdict.Wait, awaits)], now);
         }
 
+        var stuck = refused.Select(one => one.Move)
+            .IntersectBy(instead.Moves.Where(move => move.Way is GuestWay.ShutDown).Select(move => move.Vmid), move => move.Vmid);
+        if (PostponedReboots.AfterRefusal(campaign, node, stuck, picture, now) is { } postponed)
+        {
+            return postponed;
+        }
+
         var then = texts.Zip(instead.Moves.Select(Then), (text, next) => $"{text} {next}");
         var moves = node.Guests!.Select(move => instead.Moves.FirstOrDefault(one => one.Vmid == move.Vmid) ?? move).ToArray();
         if (picture.Groups?.Overdrawn(node.Node, moves) is { } overdrawn)

@@ -47,7 +47,24 @@ public sealed record HostForecast(
             listed = [];
         }
 
+        var offered = pending?.FirstOrDefault(update => update.Package is MigrationBoundaries.Manager && IsInstalled(order, update));
+        var updated = MigrationBoundaries.ListUpdated(order, picture);
+        var atItsTurn = MigrationBoundaries.Update(picture, [plan.Node], offered?.Available);
+        picture = MigrationBoundaries.Update(picture, updated, offered?.Available);
+
         var restart = RebootForecast.Of(order, plan, seen, packages, areAllKnown);
+        if (restart.Outlook is not RebootOutlook.None)
+        {
+            if (MigrationBoundaries.FindObstacle(order, plan.Node, picture, next: [], now) is { } obstacle)
+            {
+                restart = new(RebootOutlook.None, [obstacle], $"No reboot ({obstacle})");
+            }
+            else if (MigrationBoundaries.FindObstacle(order, plan.Node, atItsTurn, updated, now) is not null)
+            {
+                restart = restart with { Text = $"{restart.Text}, after all nodes are updated" };
+            }
+        }
+
         if (restart.Outlook is RebootOutlook.None)
         {
             return new(listed, restart, [], null) { NewKernelSeries = series };

@@ -26,19 +26,6 @@ internal sealed class MissingBridges(IReadOnlyDictionary<NodeName, IReadOnlyList
             }
         }
 
-        if (missing.Count is 0)
-        {
-            return route;
-        }
-
-        var freed = route.WithoutOurSnapshots;
-        return route with
-        {
-            Barred = Merge(route.Barred),
-            WithoutOurSnapshots = freed is null ? null : freed with { Barred = Merge(freed.Barred) },
-        };
-
-        Dictionary<NodeName, string> Merge(IReadOnlyDictionary<NodeName, string> barred) =>
-            barred.Concat(missing).DistinctBy(one => one.Key).ToDictionary();
+        return missing.Count is 0 ? route : route.Bar(missing);
     }
 }

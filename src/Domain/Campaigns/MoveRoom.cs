@@ -22,6 +22,7 @@ internal sealed class MoveRoom(CampaignOrder order, NodeName from, ClusterPictur
         var best = fits.Where(fit => fit is { Against: null, Unknown: null })
             .OrderBy(fit => ReleaseMoves.Against(picture, fit.Node, from) is not null)
             .ThenByDescending(fit => guest.Route?.HasReplicaOn(fit.Node) is true)
+            .ThenBy(fit => MigrationBoundaries.IsOlder(picture.Find(fit.Node)!, picture.Find(from)))
             .ThenByDescending(fit => memory[fit.Node])
             .ThenBy(fit => fit.Node.Value, StringComparer.Ordinal)
             .FirstOrDefault();

@@ -7,8 +7,8 @@ using NannyOrleans.Protocol.Protections;
 namespace NannyOrleans.Domain.Clusters;
 
 /// <summary>
-/// Tells a guest from another one with the same VMID. Proxmox VE generates MAC addresses and a VM's UUID for each new guest or clone, and
-/// keeps them in a backup or migration.
+/// Tells a guest from another one with the same VMID. Proxmox VE generates MAC addresses, a VM's UUID and, since 9.2.33, a uid for each
+/// new guest or clone, and keeps them in a backup or migration.
 /// </summary>
 /// <param name="Vmid">Its VMID.</param>
 /// <param name="Type">Container or VM.</param>
@@ -25,6 +25,10 @@ public sealed record GuestIdentity(Vmid Vmid, GuestType Type, string Name, strin
     /// <summary>A VM's SMBIOS UUID; null for a container.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Uuid { get; init; }
+
+    /// <summary>Its uid; null if it has none yet.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Uid { get; init; }
 
     /// <summary>When it took the VMID over from another guest; null if none is known.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -43,7 +47,7 @@ public sealed record GuestIdentity(Vmid Vmid, GuestType Type, string Name, strin
         }
 
         var macs = (guest.Networks ?? []).Select(network => network.Mac).OfType<string>();
-        return new(guest.Vmid, guest.Type, guest.Name, string.Join(' ', macs)) { Uuid = guest.SmbiosUuid };
+        return new(guest.Vmid, guest.Type, guest.Name, string.Join(' ', macs)) { Uuid = guest.SmbiosUuid, Uid = guest.Uid };
     }
 
     /// <summary>Returns the identity that this guest has now, with its past.</summary>
@@ -54,8 +58,12 @@ public sealed record GuestIdentity(Vmid Vmid, GuestType Type, string Name, strin
     }
 
     /// <summary>True when another guest was restored from a backup of this one, whatever its VMID.</summary>
-    public bool IsOriginalOf(GuestIdentity other) =>
-        Type == other.Type && Name == other.Name && (Uuid is null ? SharesMacWith(other) : Uuid == other.Uuid);
+    public bool IsOriginalOf(GuestIdentity other)
+    {
+        // A restore only adopts the uid of a guest that no longer exists.
+        var hasAdoptedUid = Uid is not null && Uid == other.Uid;
+        return hasAdoptedUid || (Type == other.Type && Name == other.Name && (Uuid is null ? SharesMacWith(other) : Uuid == other.Uuid));
+    }
 
     /// <summary>Finds the guest with another VMID whose backup this one came from: one that exists, else the last to be deleted.</summary>
     public GuestIdentity? FindOriginal(IEnumerable<GuestIdentity> others) => others
@@ -77,6 +85,20 @@ public sealed record GuestIdentity(Vmid Vmid, GuestType Type, string Name, strin
         if ((hasUuids && Uuid == other.Uuid) || HasKeptRunning(guest, before))
         {
             return IdentityMatch.Same;
+        }
+
+        // A guest keeps its uid even if another guest's backup is restored over it. It gets a new one when it is restored from an older
+        // backup, so the uid only decides where it agrees with the name or the addresses.
+        var hasUids = Uid is not null && other.Uid is not null;
+        if (hasUids && Uid == other.Uid)
+        {
+            var isRecognised = Name == other.Name || SharesMacWith(other) || tasks is TaskEvidence.Untouched;
+            return isRecognised ? IdentityMatch.Same : IdentityMatch.Unknown;
+        }
+
+        if (hasUids && (tasks is TaskEvidence.Created || (Macs is not "" && !SharesMacWith(other))))
+        {
+            return SharesMacWith(other) ? IdentityMatch.Unknown : IdentityMatch.Different;
         }
 
         // Owners also give a new guest the old one's MAC address, to keep its DHCP reservation. Our restore gives its spare a new UUID.

@@ -89,6 +89,10 @@ public sealed record GuestSeen(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SmbiosUuid { get; init; }
 
+    /// <summary>The identity that Proxmox VE has given it (<c>uid</c> in <c>meta</c>); null until it has one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Uid { get; init; }
+
     /// <summary>Whether a VM's configuration says that a QEMU guest agent is there; null for a CT.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? QemuAgent { get; init; }

@@ -51,13 +51,34 @@ public sealed record GuestRoute(Vmid Vmid, IReadOnlyDictionary<NodeName, string>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RouteWithoutSnapshots? WithoutOurSnapshots { get; init; }
 
+    /// <summary>
+    /// The members that Proxmox VE refuses for a reason that may end with their update, each with that reason; null for none. They are not
+    /// among the barred ones.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<NodeName, string>? Refusals { get; init; }
+
+    /// <summary>Bars more members, with and without our snapshots.</summary>
+    public GuestRoute Bar(IReadOnlyDictionary<NodeName, string> more)
+    {
+        return this with
+        {
+            Barred = Merge(Barred),
+            WithoutOurSnapshots = WithoutOurSnapshots is { } freed ? freed with { Barred = Merge(freed.Barred) } : null,
+        };
+
+        Dictionary<NodeName, string> Merge(IReadOnlyDictionary<NodeName, string> barred) =>
+            barred.Concat(more).DistinctBy(one => one.Key).ToDictionary();
+    }
+
     /// <summary>Whether a member has replicas of its volumes.</summary>
     public bool HasReplicaOn(NodeName node) => Replicas?.Nodes.Contains(node) is true;
 
     /// <summary>Bytes that a move to this member would copy, by storage; null or empty when nothing is copied.</summary>
     public IReadOnlyDictionary<string, long>? CopiedTo(NodeName node) => HasReplicaOn(node) ? Replicas!.CopiedBytes : CopiedBytes;
 
-    internal bool HasGaps() => Barred.Any(node => node.Value is null) || WithoutOurSnapshots?.HasGaps() is true;
+    internal bool HasGaps() =>
+        Barred.Values.Concat(Refusals?.Values ?? []).Any(reason => reason is null) || WithoutOurSnapshots?.HasGaps() is true;
 }
 
 /// <summary>The way of a guest to the members that have replicas of its volumes. Of those, only the changes are sent.</summary>

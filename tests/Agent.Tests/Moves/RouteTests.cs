@@ -9,7 +9,8 @@ namespace NannyOrleans.Agent.Tests.Moves;
 /// <summary>Where a guest of pve1 could go: pve2 and pve3 are there, too.</summary>
 public sealed class RouteTests
 {
-    private const string Storages = "dir: local\n\tcontent images,rootdir\n\nzfspool: tank\n\tnodes pve1,pve2\n\nnfs: nas\n\nlvmthin: thin\n\nzfspool: everywhere\n\niscsi: x\n\nother: odd\n\ndir: isos\n\tcontent iso\n\ndir: off\n\tdisable\n";
+    private const string Storages = "dir: local\n\tcontent images,rootdir\n\nzfspool: tank\n\tnodes pve1,pve2\n\nnfs: nas\n\nlvmthin: thin\n\nzfspool: everywhere\n\niscsi: x\n\nother: odd\n\ndir: isos\n\tcontent iso\n\ndir: off\n\tdisable\n"
+        + "\nnfs: new\n\tcontent ct-vol\n";
     private const string Allowed = "\"allowed_nodes\":[\"pve2\",\"pve3\"],\"not_allowed_nodes\":{\"pve2\":{},\"pve3\":{}}";
 
     private static MoveRules Rules(string resources = "", string rules = "", string groups = "", string replications = "") => new(
@@ -20,7 +21,11 @@ public sealed class RouteTests
         new HaAffinity(rules, groups, resources));
 
     private static string Said(GuestRoute route) => string.Join(" | ",
-        [.. route.Barred.Select(node => $"{node.Key}: {node.Value}"), .. (route.CopiedBytes ?? new Dictionary<string, long>()).Select(one => $"{one.Key} {one.Value}")]);
+        [
+            .. route.Barred.Select(node => $"{node.Key}: {node.Value}"),
+            .. route.Refusals?.Select(node => $"{node.Key} for now: {node.Value}") ?? [],
+            .. route.CopiedBytes?.Select(one => $"{one.Key} {one.Value}") ?? [],
+        ]);
 
     [Theory]
     [InlineData("", "")]
@@ -42,7 +47,9 @@ public sealed class RouteTests
     [InlineData("""{"pve2":{"unavailable-resources":["hostpci0"],"unavailable_storages":["tank"]}}""", """["pve3"]""", "pve2: it has no mapped device for hostpci0; it has no storage tank")]
     [InlineData("""{"pve2":{"blocking-ha-resources":[{"sid":"vm:102","cause":"resource-affinity"}]}}""", """["pve3"]""", "pve2: HA's rules keep it apart from vm:102")]
     [InlineData("""{"pve2":{"blocking-ha-resources":[{"sid":"vm:200","cause":"node-affinity"}]}}""", """["pve3"]""", "pve2: HA's rules keep it apart from that host")]
-    [InlineData("""{"pve2":{"something-new":1}}""", """["pve3"]""", "pve2: Proxmox VE does not allow it (something-new)")]
+    [InlineData("""{"pve2":{"something-new":1}}""", """["pve3"]""", "pve2 for now: Proxmox VE does not allow it (something-new)")]
+    [InlineData("""{"pve2":{"guest-identity-unsupported":{"version":"9.2.11","required-version":"9.2.33"}}}""", """["pve3"]""",
+        "pve2 for now: it needs Proxmox VE 9.2.33 or newer there")]
     [InlineData("{}", """["pve3"]""", "pve2: Proxmox VE does not allow it")]
     public void What_Proxmox_has_against_a_node_is_said(string notAllowed, string allowed, string expected) => Assert.Equal(expected, Said(VmRoute.Read(
         new(200), $$"""{"running":1,"allowed_nodes":{{allowed}},"not_allowed_nodes":{{notAllowed}},"local_disks":[]}""", GuestConf.Parse(GuestType.Qemu, ""), Rules())));
@@ -95,6 +102,7 @@ public sealed class RouteTests
     [InlineData("rootfs: everywhere:subvol-100-disk-0\n\n[before]\nrootfs: everywhere:subvol-100-disk-0", "")]
     [InlineData("rootfs: nas:100/x\n\n[pve:pending]\nmp0: thin:8,mp=/x", "")] // yet to be made
     [InlineData("rootfs: everywhere:basevol-9-disk-0/subvol-100-disk-0", "pve2: rootfs is a linked clone | pve3: rootfs is a linked clone")]
+    [InlineData("rootfs: new:100/x.raw", "")]
     [InlineData("rootfs: gone:x", "pve2: there is no storage gone, which rootfs is on | pve3: there is no storage gone, which rootfs is on")]
     [InlineData("rootfs: off:x", "pve2: there is no storage off, which rootfs is on | pve3: there is no storage off, which rootfs is on")]
     [InlineData("rootfs: isos:x", "pve2: storage isos, which rootfs is on, is not for containers | pve3: storage isos, which rootfs is on, is not for containers")]

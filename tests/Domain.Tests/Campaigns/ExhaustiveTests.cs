@@ -36,6 +36,9 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
 
     private static readonly Model BadUpdate = new(2) { Faults = 0, Device = 1, Guest = true, BringsBadKernel = true };
 
+    private static readonly Model Crossing =
+        new(2) { Faults = 0, Device = 1, Guest = true, Answers = true, Boundary = Boundary.Known, Order = Away.Order };
+
     // Its window never ends.
     private static readonly CampaignOrder Scheduled = Plain with
     {
@@ -86,6 +89,13 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
             BadUpdate with { Faults = 1, Guest = false, FailsTrial = true, Order = Plain with { RemoveBadKernels = true } },
         ["a user may revert the kernel of a drained node that has failed its checks"] =
             BadUpdate with { Faults = 1, Ha = true, NewAgents = 3, Order = Plain with { Nodes = [Model.Name(0)] } },
+        ["an update ends migrations to older nodes, and something goes wrong"] = Crossing with { Faults = 1, Answers = false },
+        ["HA may choose any of three nodes while an update ends migrations to older ones"] =
+            Away with { Boundary = Boundary.Known, Order = Plain with { Nodes = [Model.Name(0), Model.Name(1), Model.Name(2)] } },
+        ["Proxmox VE announces that HA can't migrate to an older node"] =
+            Crossing with { Boundary = Boundary.Announced, Ha = true, HaGuest = HaGuest.Moves },
+        ["an older node refuses a migration without warning, with new agents"] =
+            Crossing with { Boundary = Boundary.Silent, NewAgents = 3 },
         ["four nodes"] = new(4) { Faults = 1 },
         ["a guest that HA ignores may go to one node, which refuses it"] = Outside with { Ha = true, Barred = 2, Refused = 4 },
         ["HA takes a guest away and brings it home in its own time"] = Away,
@@ -111,6 +121,8 @@ public sealed class ExhaustiveTests(ITestOutputHelper output)
             MayExceedApproval = true,
             Order = Scheduled with { AcceptNewerVersions = true, WithoutReboot = [Model.Name(1), Model.Name(2)] },
         },
+        ["Proxmox VE announces that an older node refuses a guest"] = Crossing with { Boundary = Boundary.Announced },
+        ["an older node refuses a migration without warning"] = Crossing with { Boundary = Boundary.Silent, Answers = false },
         ["three nodes"] = new(3) { Faults = 1 },
         ["two nodes of which one is enough"] = new(2) { Faults = 0, TwoNode = true, Guest = true, Answers = true },
         ["OSDs come back late"] = new(2) { Faults = 0, Device = 1, Osds = CephUpdate.Reboot },

@@ -43,6 +43,22 @@ public sealed class GuestIdentityTests
         Assert.Equal(expected, GuestIdentity.Read(before)!.Compare(after, before, TaskEvidence.Untouched));
     }
 
+    [Theory]
+    [InlineData("web", "b", "one", TaskEvidence.None, Same)]
+    [InlineData("wiki", "b", "one", TaskEvidence.Untouched, Same)]
+    [InlineData("wiki", "b", "one", TaskEvidence.None, Unknown)] // another guest's backup was restored over it
+    [InlineData("web", "b", "two", TaskEvidence.None, Different)]
+    [InlineData("web", "a", "two", TaskEvidence.Created, Unknown)]
+    [InlineData("web", "a", "two", TaskEvidence.None, Same)] // restored from a backup without a uid
+    [InlineData("web", "a", null, TaskEvidence.None, Same)] // an older node has dropped it
+    public void A_uid_settles_what_name_and_addresses_leave_open(
+        string name, string macs, string? uid, TaskEvidence tasks, IdentityMatch expected)
+    {
+        var before = Create(GuestType.Lxc, "web", "a") with { Uid = "one" };
+
+        Assert.Equal(expected, GuestIdentity.Read(before)!.Compare(Create(GuestType.Lxc, name, macs) with { Uid = uid }, before, tasks));
+    }
+
     private static GuestSeen Create(GuestType type, string name, string macs) =>
         new(new(100), type, name, GuestStatus.Stopped, null, null, null, false, null)
         {

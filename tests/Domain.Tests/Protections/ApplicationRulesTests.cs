@@ -134,7 +134,10 @@ public sealed class ApplicationRulesTests
         var operation = Rules(Entry(), Guest(Wiki()), Allowed).Value!.Operation;
         var report = new JobReport(operation.Id, JobOutcome.Failed, null)
         {
-            StandardOutput = $$"""{"mode":"apply","packages":[{"name":"application:wiki","to":"2"}],"tried":["application:wiki"]{{error}}}""",
+            StandardOutput = $$"""
+                {"mode":"apply","packages":[{"name":"application:wiki","to":"2"}],"kept_back":[],"held":[],"removed":[],"failed":[],
+                "reboot_required":false,"warnings":[],"tried":["application:wiki"]{{error}}}
+                """,
             Evidence = new()
             {
                 Failed = [new("unit wiki.service", "wiki.service has stopped")],

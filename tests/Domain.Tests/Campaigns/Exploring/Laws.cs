@@ -18,6 +18,7 @@ internal static class Laws
         MayDisturb(world, work);
         MayTouchCeph(world, work);
         MayFollowSchedule(world, work);
+        MayCrossBoundary(world, work);
         if (world.Model.Order.ByHand && work.Kind is NodeWork.PatchGuests or NodeWork.PatchNode or NodeWork.Reboot)
         {
             throw new BrokenLaw($"{work.Kind} is asked for, which a user was to do.");
@@ -166,6 +167,33 @@ internal static class Laws
         if (world.Model.Guest && !hasWorkFailed && !(world.GuestAt is 0 && world.GuestRuns))
         {
             throw new BrokenLaw($"{node} may be skipped, and the guest does not run at home.");
+        }
+    }
+
+    private static void MayCrossBoundary(World world, CampaignWork work)
+    {
+        if (world.Model.Boundary is Boundary.None || world.Faults < world.Model.Faults)
+        {
+            return;
+        }
+
+        var isAtHome = world.GuestAt is 0 && work.Via == Model.Name(0);
+        if (work.Kind is NodeWork.StopGuest || (work.Kind is NodeWork.Reboot && isAtHome))
+        {
+            throw new BrokenLaw("The guest goes down, although it could migrate once the other nodes are updated.");
+        }
+
+        var isTooOld = work.Kind is NodeWork.MaintenanceOn && world.IsHas && isAtHome
+            ? Enumerable.Range(0, world.Nodes.Length).Any(world.IsTooOld)
+            : work.Target is { } target && world.IsTooOld(World.Index(target));
+        if (isTooOld && world.Model.Boundary is not Boundary.Silent)
+        {
+            throw new BrokenLaw("The guest is sent to a node that is known to refuse it.");
+        }
+
+        if (work.Kind is NodeWork.Reboot && work.Via != Model.Name(0) && world.Nodes[0].Boot is 0)
+        {
+            throw new BrokenLaw("The nodes don't reboot in their order.");
         }
     }
 
@@ -333,6 +361,12 @@ internal static class Laws
             && !((world.GuestAt is 0 || IsOnNewerRelease(world) || world.WasResumedWithoutGuest) && world.GuestRuns))
         {
             throw new BrokenLaw("It is completed, nothing went wrong, and the guest does not run at home.");
+        }
+
+        var hasCrossed = world is { Campaign.Status: CampaignStatus.Completed, Model: { Boundary: not Boundary.None, Faults: 0 } };
+        if (hasCrossed && world.Nodes.Any(node => node.NeedsReboot))
+        {
+            throw new BrokenLaw("It is completed, and a node has not had its reboot.");
         }
 
         if (world.Nodes.Count(node => node.Kernel is BadKernel.OnTrial or BadKernel.Failed) > 1)

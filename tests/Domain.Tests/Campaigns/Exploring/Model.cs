@@ -61,6 +61,9 @@ public sealed record Model(int Nodes)
     /// <summary>Each node's major release of Proxmox VE at the beginning; null where no node says it.</summary>
     public IReadOnlyList<int>? Releases { get; init; }
 
+    /// <summary>How it shows that the container can't migrate from an updated node to another one.</summary>
+    public Boundary Boundary { get; init; }
+
     /// <summary>Whether corosync has <c>two_node: 1</c>.</summary>
     public bool TwoNode { get; init; }
 

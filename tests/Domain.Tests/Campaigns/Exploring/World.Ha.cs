@@ -68,17 +68,19 @@ internal sealed partial record World
 
     private Dictionary<string, int> ActiveServices() => IsHas && !HaIsToStop ? new() { [Model.Name(GuestAt).Value] = 1 } : [];
 
-    private GuestPicture Guest() => new(new(100), GuestType.Lxc, "web-01", GuestRuns ? GuestStatus.Running : GuestStatus.Stopped)
+    private GuestPicture Guest()
     {
-        HaManaged = IsHas,
-        HaState = !IsHas ? null : HaIsToStop ? "stopped" : HaMoves ? "relocate" : "started",
-        HaFailback = IsHas ? Model.HaGuest is not HaGuest.MovesForGood : null,
-        MemoryBytes = 1 << 30,
-        Pinned = Model.HaGuest is HaGuest.Cannot ? Mount : null,
-        Route = Answered && GuestRuns
-            ? new(new(100), Enumerable.Range(0, Nodes.Length).Where(IsBarred).ToDictionary(Model.Name, _ => Mount))
-            : null,
-    };
+        var guest = new GuestPicture(new(100), GuestType.Lxc, "web-01", GuestRuns ? GuestStatus.Running : GuestStatus.Stopped)
+        {
+            HaManaged = IsHas,
+            HaState = !IsHas ? null : HaIsToStop ? "stopped" : HaMoves ? "relocate" : "started",
+            HaFailback = IsHas ? Model.HaGuest is not HaGuest.MovesForGood : null,
+            MemoryBytes = 1 << 30,
+            Pinned = Model.HaGuest is HaGuest.Cannot ? Mount : null,
+        };
+        var barred = Enumerable.Range(0, Nodes.Length).Where(IsBarred).ToDictionary(Model.Name, _ => Mount);
+        return Answered && GuestRuns ? guest.WithRoute(new(new(100), barred) { Refusals = ListRefusals() }) : guest;
+    }
 
     private bool IsBarred(int node) => node != GuestAt && ((Model.Barred & (1 << node)) is not 0 || Model.HaGuest is HaGuest.Cannot);
 }

@@ -339,7 +339,7 @@ internal sealed partial record World(
             yield return ($"{name} does not start the guest", false, () => Effect(job.Work, node).With(failed) with { GuestRuns = false });
         }
         else if (job.Work is { Kind: NodeWork.MoveGuest, Target: { } target }
-            && ((Model.Refused | Model.Barred) & (1 << Index(target))) is not 0)
+            && (((Model.Refused | Model.Barred) & (1 << Index(target))) is not 0 || IsTooOld(Index(target))))
         {
             yield return ($"{name} is refused", false, () => With(job with { Started = true, End = new(false, "Proxmox VE refuses it.") }));
         }
@@ -454,6 +454,7 @@ internal sealed partial record World(
                     MemoryFreeBytes = 4L << 30,
                     AgentVersion = "1.0.0",
                     PveRelease = node.Release,
+                    PveVersion = VersionOf(node),
                     HasUnfinishedPackages = node.IsHalfDone,
                     Guests = Model.Guest && index == GuestAt ? [Guest()] : [],
                     AnswersTakeDown = Model.Answers,
@@ -461,7 +462,7 @@ internal sealed partial record World(
                     TakeDownAt = Answered ? at : null,
                 }, Model, node), index),
                 HeardText = (
-                    $"{common}{(index != GuestAt ? '-' : GuestRuns ? 'g' : 'h')}{HaKey}{CephKey}",
+                    $"{common}{(index != GuestAt ? '-' : GuestRuns ? 'g' : 'h')}{HaKey}{CephKey}{VersionKey}",
                     $"{node.Boot}{(node.NeedsReboot ? 'r' : '-')}{UpgradeKey(node)}{(int)node.Kernel}"),
             })],
         };
@@ -502,6 +503,7 @@ internal sealed partial record World(
             .Append(HaKey)
             .Append(PersonKey)
             .Append(CephKey)
+            .Append(VersionKey)
             .Append(NewAgentsKey)
             .Append(IsKernelHeld ? 'k' : '-')
             .Append(WasGuestRecalled ? 'c' : '-')
@@ -524,6 +526,7 @@ internal sealed partial record World(
                 .Append(node.PatchedAt is null ? '-' : 'p').Append(node.Rebooted ? 'r' : '-').Append(node.Maintenance ? 'm' : '-').Append(node.Approved ? 'a' : '-')
                 .Append(node.Failed ? 'x' : '-')
                     .Append(node.Halts ? 'h' : '-')
+                    .Append(node.WaitsForOthers ? 'w' : '-')
                     .Append(Model.SkipsHosts && node.PartlyUpdated ? 'i' : '-')
                     .Append(node.MissesDaemons ? 'c' : '-').Append(node.CephDaemons?.Count).Append('/').Append(node.RestartedDaemons?.Count)
                     .Append('/').Append(node.Anew)

@@ -1,0 +1,93 @@
+using NannyOrleans.Domain.Campaigns;
+using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Updates;
+using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
+using NannyOrleans.Protocol.Jobs;
+
+namespace NannyOrleans.Domain.Tests.Campaigns;
+
+/// <summary>pve1 has a VM, and is updated before the other two nodes.</summary>
+public sealed class MigrationBoundariesTests
+{
+    private static readonly CampaignOrder All = new(PatchMode.Apply, "admin")
+    {
+        Nodes = [Seen.Name(0), Seen.Name(1), Seen.Name(2)],
+        Reboot = RebootPolicy.Always,
+        RemoveSnapshots = true,
+    };
+
+    private static readonly CampaignOrder OnlyFirst = All with { Nodes = [Some.Pve1] };
+    private static readonly GuestPicture Vm = Seen.Guest(200, 4, GuestType.Qemu).Barred();
+
+    [Theory]
+    [InlineData("9.3.1 9.2.11 9.2.11", "snapshot", true, "waits")]
+    [InlineData("9.3.1 9.2.11 9.2.11", "HA", true, "waits")]
+    [InlineData("9.3.1 9.3.1 9.2.11", "HA", true, "waits")]
+    [InlineData("9.3.1 9.2.11 9.3.1", "plain", true, "drains")] // it goes to the updated node
+    [InlineData("9.3.2 9.3.1 9.3.1", "plain", true, "drains")]
+    [InlineData("9.3.2 9.3.1 9.3.1", "refused", true, "waits")]
+    [InlineData("9.3.2 9.3.1 9.3.1", "refused HA", true, "waits")]
+    [InlineData("9.3.1 9.2.11 9.2.11", "pinned", true, "drains")] // no update would let it migrate
+    [InlineData("9.4.0 9.3.1 9.3.1", "snapshot", true, "clears")] // a refusal can still be waited out
+    [InlineData("9.4.0 9.3.1 9.3.1", "snapshot", false, "stays up")]
+    [InlineData("9.3.2 9.3.1 9.3.1", "snapshot", false, "clears")]
+    [InlineData("9.3.2 9.3.1 9.3.1", "refused", false, "stays up")]
+    [InlineData("9.3.1 9.2.11 9.2.11", "plain", false, "stays up")]
+    public void An_updated_node_is_only_drained_if_its_guests_can_leave_as_planned(
+        string versions, string guest, bool updatesAll, string expected)
+    {
+        var order = updatesAll ? All : OnlyFirst;
+        var first = new NodeProgress(Some.Pve1, NodeStep.Ready) { PatchedAt = Some.Noon, Deadline = Some.Noon.AddHours(1) };
+        var others = order.Nodes!.Skip(1).Select(node => new NodeProgress(node, NodeStep.Pending));
+        var campaign = new CampaignState { Id = Some.Id(1), Order = order, Nodes = [first, .. others] };
+
+        var node = CampaignMachine.Look(campaign, Cluster(versions, guest), Some.Noon, () => Some.Id(2)).Nodes[0];
+
+        var outcome = node.Step switch
+        {
+            NodeStep.Settle => node.WaitsForOthers ? "waits" : "stays up",
+            NodeStep.Ready when node.Work is [{ Kind: NodeWork.RemoveSnapshots }] => "clears",
+            NodeStep.Drain => "drains",
+            var other => $"{other}",
+        };
+        Assert.Equal(expected, outcome);
+        Assert.Equal(node.Step is NodeStep.Settle, node.Note?.Contains("200 guest-200 may be unable to migrate") is true);
+    }
+
+    [Theory]
+    [InlineData("9.2.11 9.2.11 9.2.11", "snapshot", true, "Reboot expected .*, after all nodes are updated$")]
+    [InlineData("9.3.1 9.2.11 9.2.11", "refused HA", true, "Reboot expected .*, after all nodes are updated$")]
+    [InlineData("9.3.0 9.3.0 9.3.0", "snapshot", true, "Reboot expected [^,]*$")]
+    [InlineData("9.2.11 9.2.11 9.2.11", "snapshot", false, "No reboot .*pve2.*older than 9.3.1")]
+    public void The_plan_shows_what_will_happen_after_the_updates(string versions, string guest, bool updatesAll, string reboot)
+    {
+        var order = updatesAll ? All : OnlyFirst;
+        var picture = Cluster(versions, guest);
+        var manager = new PendingUpdate("host", "pve1", default, "pve-manager", "9", "9.3.1", false, null, null, Some.Noon, Some.Noon);
+
+        var plan = CampaignPlan.Of(order, picture, null, Some.Noon);
+        var forecast = HostForecast.Of(order, plan.Nodes[0], picture, [manager], Some.Noon);
+
+        Assert.Null(plan.Refusal);
+        Assert.Matches(reboot, forecast.Restart.Text);
+        Assert.Equal(updatesAll ? [DowntimeKind.None] : [], forecast.Guests!.Select(downtime => downtime.Kind));
+    }
+
+    private static ClusterPicture Cluster(string versions, string kind)
+    {
+        var everywhere = new Dictionary<NodeName, string> { [Seen.Name(1)] = "no", [Seen.Name(2)] = "no" };
+        var freed = new RouteWithoutSnapshots(["nanny-01JDMT2Q4N0000000000000001"], new Dictionary<NodeName, string>());
+        var route = kind switch
+        {
+            "snapshot" => Vm.Route! with { Barred = everywhere, WithoutOurSnapshots = freed },
+            "pinned" => Vm.Route! with { Barred = everywhere, Refusals = everywhere },
+            "refused" or "refused HA" => Vm.Route! with { Refusals = everywhere },
+            _ => Vm.Route,
+        };
+        var guest = Vm.WithRoute(route) with { HaManaged = kind.EndsWith("HA", StringComparison.Ordinal) };
+        var nodes = Seen.Cluster(1, 1, 1).Answering("pve1", guest).Nodes
+            .Zip(versions.Split(' '), (node, version) => node with { PveVersion = version });
+        return new([.. nodes]) { Watches = new Dictionary<Vmid, UpdateWatch?> { [guest.Vmid] = null } };
+    }
+}
