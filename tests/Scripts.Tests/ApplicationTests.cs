@@ -321,6 +321,20 @@ public sealed class ApplicationTests
         Assert.Equal("1.0 2.0", Change(await Run(machine, [Newer])));
     }
 
+    [Fact]
+    public async Task The_steps_of_a_long_blocking_advisory_are_shown_and_outlive_it()
+    {
+        var summary = string.Concat(Enumerable.Repeat("Much has changed. ", 60));
+        await using var machine = await WithAdvisories(
+            $$"""[{"pr_number":7,"action":"block","summary":"{{summary}}","pre_update_steps":["Export it"]}]""");
+        machine.Write("/etc/profile.d/editors.sh", "editors=(vi nano)\n");
+
+        Assert.Matches("blocked.* ... Before updating: Export it", $"{(await Run(machine, [Newer]))["notices"]![0]!["message"]}");
+
+        machine.Write("/srv/advisories", "[]");
+        Assert.Equal("nothing", $"{(await Run(machine, [Newer]))["effect"]}");
+    }
+
     [Theory]
     [InlineData("""[{"pr_number":7,"summary":"Wait for 2.1","action":"block"}]""", 200, "advisory update-held", "blocked.*Wait for 2.1")]
     [InlineData("""[{"pr_number":7,"summary":"A new port","pre_update_steps":[]}]""", 200, " advisory", "A new port")]

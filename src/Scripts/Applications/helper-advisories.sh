@@ -2,7 +2,7 @@
 # The advisories in which the maintainers of community-scripts warn of a breaking change. Part of application-update.sh.
 #
 # Without a terminal, their script prints an advisory, records it as seen and carries on, so we have to read it first.
-#   advisories   block, steps or note; the number of its pull request; its text
+#   advisories   block, steps or note; the number of its pull request; its text; 1 if it has steps
 
 seen_advisories=/usr/local/community-scripts/breaking-changes.seen
 
@@ -11,7 +11,7 @@ judge_advisories() {
     case $state:$left_alone:$(why_no_commands) in newer:: | unknown::) ;; *) return 0 ;; esac
     slug=$(head -c 16384 "$helper_file" | sed -n 's/^export SCRIPT_SLUG="\([A-Za-z0-9._-]*\)"$/\1/p' | head -n 1)
     case $slug:$address in :*/community-scripts/*/ct/*) slug=$name ;; :*) return 0 ;; esac
-    command -v curl >/dev/null || return 0 # their scripts can't start without it
+    { command -v bash && command -v curl; } >/dev/null || return 0 # their scripts can't start without these
 
     if ! read_advisories; then
         left_alone=advisories-unknown
@@ -34,8 +34,8 @@ read_advisories() {
     : >"$work/status"
     # A login shell gets the guest's proxy settings, as their script does.
     # shellcheck disable=SC2016 # for that shell
-    run_question sh -lc 'curl -sSL --retry 2 --max-time 15 --max-filesize 1000000 -w "%{http_code}" -o "$1/answer" "$2" >"$1/status"' \
-        sh "$work" "https://community-scripts.org/api/breaking-changes?slug=$(printf %s "$slug" | tr '[:upper:]' '[:lower:]')"
+    run_question bash -lc 'curl -sSL --retry 2 --max-time 15 --max-filesize 1000000 -w "%{http_code}" -o "$1/answer" "$2" >"$1/status"' \
+        bash "$work" "https://community-scripts.org/api/breaking-changes?slug=$(printf %s "$slug" | tr '[:upper:]' '[:lower:]')"
     go_on
     : >"$work/advisories"
     case $rc:$(cat "$work/status") in 0:404) return 0 ;; 0:200) ;; *) return 1 ;; esac
@@ -44,6 +44,11 @@ read_advisories() {
     # Curly quotes would mark the text as a command's output, which notifications omit.
     flatten_json <"$work/answer" | LC_ALL=C awk -F '\t' -v OFS='\t' '
         function sentence(text) { gsub(/\342\200[\234\235]/, "\"", text); return text (text ~ /[.!?]$/ ? "" : ".") }
+        function shorten(text, most) {
+            if (length(text) <= most) return text
+            text = substr(text, 1, most); sub(/ [^ ]*$/, "", text)
+            return text " ..."
+        }
         !($1 in is_listed) { is_listed[$1] = 1; entry[++count] = $1 }
         $2 == "pre_update_steps" && $NF != "null" && $NF != "" { steps[$1] = steps[$1] " " sentence($NF) }
         NF == 3 && $3 != "null" { field[$1, $2] = $3 }
@@ -51,9 +56,10 @@ read_advisories() {
             for (i = 1; i <= count; i++) {
                 at = entry[i]; text = field[at, "summary"] != "" ? field[at, "summary"] : field[at, "pr_title"]
                 if (text == "") exit 1
-                text = substr(sentence(text) (steps[at] == "" ? "" : " Before updating:" steps[at]), 1, 600)
+                has_steps = steps[at] != ""
+                text = shorten(sentence(text), has_steps ? 200 : 600) (has_steps ? " Before updating:" shorten(steps[at], 400) : "")
                 if (field[at, "pr_url"] != "") text = text " (" substr(field[at, "pr_url"], 1, 100) ")"
-                print (field[at, "action"] == "block" ? "block" : steps[at] != "" ? "steps" : "note"), field[at, "pr_number"], text
+                print (field[at, "action"] == "block" ? "block" : has_steps ? "steps" : "note"), field[at, "pr_number"], text, has_steps
             }
         }' >"$work/advisories"
 }
@@ -68,8 +74,8 @@ add_expired_advisories() {
         BEGIN { while ((getline line <ENVIRON["seen"]) > 0) if (line != "") is_seen[line] = 1 }
         !($2 in is_seen) && !is_repeated[$2 == "" ? $3 : $2]++' >"$work/unseen"
     mv "$work/unseen" "$work/advisories"
-    if grep -q '^steps' "$work/advisories"; then
-        { printf '%s\n' "$installed"; grep '^steps' "$work/advisories"; } >"$work/steps"
+    if grep -q '1$' "$work/advisories"; then
+        { printf '%s\n' "$installed"; sed -n '/1$/s/^[a-z]*/steps/p' "$work/advisories"; } >"$work/steps"
         { mkdir -p "$kept_directory" && cp "$work/steps" "$kept.new" && mv "$kept.new" "$kept"; } 2>"$errors" || fail_to_write "$kept"
     fi
 }
