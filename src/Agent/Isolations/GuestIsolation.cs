@@ -136,7 +136,7 @@ internal sealed class GuestIsolation(PveGuest guest, PatchJob job, HealthChecker
         return journal.Once("isolation-restart-again", async () => await pause.RestartApplications(services, plan.Containers) ?? "");
     }
 
-    /// <summary>Notes the connections that were blocked since the installation began.</summary>
+    /// <summary>Notes the connections that were blocked since the installation began. The first call decides.</summary>
     public async Task NoteBlocked()
     {
         var lines = await journal.Once(

@@ -147,6 +147,13 @@ internal sealed class ProbeAfter : IUpdateStep
     public async Task Run(ProtectedUpdate update, CancellationToken stopping)
     {
         var effect = update.Effect;
+
+        // A connection that is blocked later can't have made the installation fail.
+        if (effect is PatchEffect.Broken && update.Isolation is { HasBegun: true } isolation)
+        {
+            await isolation.NoteBlocked();
+        }
+
         HashSet<CheckId>? only = null;
         if (update.HasNoProtection)
         {

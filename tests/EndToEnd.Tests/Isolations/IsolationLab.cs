@@ -17,7 +17,7 @@ public sealed class IsolationLab : IAsyncLifetime
         Plan =
         [
             "host 1 pve1 10.97.0.11",
-            .. Enumerable.Range(First, TestSize.Of(usual: 1, whenLong: 25)).Select(id => $"guest {id} lxc pve1 off notes-{id} {Packages}"),
+            .. Enumerable.Range(First, TestSize.Of(usual: 1, whenLong: 27)).Select(id => $"guest {id} lxc pve1 off notes-{id} {Packages}"),
             .. Enumerable.Range(FirstWithJobs, TestSize.Of(usual: 0, whenLong: 3))
                 .Select(id => $"guest {id} lxc pve1 off notes-{id} {Packages},cron,postgresql"),
         ],

@@ -134,6 +134,25 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         Assert.DoesNotContain("Not checked", output);
     }
 
+    [Theory]
+    [Long]
+    [InlineData("systemd-run --wait sh /opt/download", false)]
+    [InlineData("systemd-run --on-active=3 --timer-property=AccuracySec=1s sh /opt/download; systemctl stop notes; false", true)]
+    public async Task A_failed_command_is_only_excused_by_connections_that_were_blocked_while_it_ran(string step, bool isHeld)
+    {
+        await using var guest = await lab.StartContainer();
+        await guest.Run("echo 1 >/opt/version; echo \"$1\" >/opt/download; echo \"echo 2 >/opt/version; $2\" >/opt/update", Download, step);
+        await Node.Ctl("applications", "allow", $"{guest.Vmid}", "--yes");
+        await Node.Ctl(
+            "applications", "add", "notes", $"{guest.Vmid}", "--version-command", "cat /opt/version",
+            "--update-command", "sh -e /opt/update");
+
+        var output = await Node.Ctl("install", $"{guest.Vmid}", "--source", "application", "--yes");
+
+        Assert.True(await guest.Run("cat /opt/version") is "1\n", output);
+        Assert.Equal(isHeld ? ["application:notes"] : [], await ListHeld(guest));
+    }
+
     [Fact]
     [Long]
     public async Task A_version_that_needs_the_network_to_start_is_undone_and_can_then_be_installed_live()
