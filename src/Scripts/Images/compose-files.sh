@@ -156,17 +156,19 @@ If they have moved, run \"docker compose up -d --force-recreate\" at the new pla
     leave_all_alone files-differ "$mounted$first_difference"
 }
 
-# Prints name and home directory of each user in whose home the project has a mount, with that mount, and of its directory's owner.
+# Prints name and home directory of its directory's owner, and of each user whose home has a mount that root's view of the files lacks,
+# with that mount.
 list_possible_starters() {
     project=$project awk -F '\t' "$container_fields"'container() && project == ENVIRON["project"] { print id }' "$work/containers" \
         | xargs timeout 60 docker container inspect --format '{{range .Mounts}}{{println .Source}}{{end}}' >"$work/mounted" 2>/dev/null 3>&-
     owner_name=$(stat -c %U "$directory" 2>/dev/null) awk -F : -v OFS='\t' '
-        FILENAME == ARGV[1] { mount[++count] = $0; next }
+        FILENAME == ARGV[1] { if (sub(/^ *source: ["\047]?/, "")) { sub(/["\047]$/, ""); is_rendered[$0] = 1 }; next }
+        FILENAME == ARGV[2] { if (!($0 in is_rendered)) mount[++count] = $0; next }
         $3 == 0 || $6 !~ /^\/./ { next }
         {
             for (i = 1; i <= count && index(mount[i] "/", $6 "/") != 1; i++) continue
             if ((i <= count && $3 >= 1000) || $1 == ENVIRON["owner_name"]) print $1, $6, ($3 >= 1000 ? mount[i] : "")
-        }' "$work/mounted" /etc/passwd | head -n 5
+        }' "$work/rendered" "$work/mounted" /etc/passwd | head -n 5
 }
 
 # True when the files say what runs; else it sets difference. What Compose renders has passwords in it: it stays in the run's directory.

@@ -149,9 +149,10 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
     [Long]
     public async Task A_project_of_root_that_a_user_has_started_keeps_that_users_home()
     {
-        await Begin(2, Shop, """
-            echo 'ann:x:1000:1000::/home/ann:/bin/sh' >>/etc/passwd; mkdir -p /home/ann/config; echo mine >/home/ann/config/file
-            printf 'services:\n  web:\n    volumes: ["~/config:/config"]\n' >compose.override.yml
+        await Begin(9, Shop, """
+            printf '%s\n' bob:x:1001:1001::/home/bob:/bin/sh ann:x:1000:1000::/home/ann:/bin/sh >>/etc/passwd
+            mkdir -p /home/ann/config /home/bob/media; echo mine >/home/ann/config/file
+            printf 'services:\n  web:\n    volumes: ["~/config:/config", "/home/bob/media:/media"]\n' >compose.override.yml
             HOME=/home/ann DOCKER_CONFIG=/root/.docker docker compose up -d
             """);
         await Push("two");
@@ -160,6 +161,10 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
 
         Assert.Equal("two", await Versions("web-1"));
         Assert.Equal("mine", await Shell("docker exec shop-web-1 busybox cat /config/file"));
+
+        await Shell("echo '    hostname: edited' >>'/srv/my files/shop/compose.override.yml'");
+        await Push("three");
+        Assert.Contains("It mounts /home/ann/config, so run Compose as ann", (await Run("dry-run", null)).ToJsonString());
     }
 
     [Fact]
