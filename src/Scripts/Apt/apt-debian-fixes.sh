@@ -38,7 +38,8 @@ plan_debian_fixes() {
 # Prints name and version of each fix. The installed version must be Debian's, and no repository of Proxmox may have the package.
 list_debian_fixes() {
     : >>"$work/superseded"
-    list_initrd_packages >"$work/in-initrd" 2>"$errors" || fail apt-failed "dpkg's lists of files can't be read."
+    list_initrd_packages >"$work/in-initrd" 2>"$errors"
+    [ ! -s "$errors" ] || fail apt-failed "dpkg's lists of files can't be read."
     with_versions '
         function is_of_debian(name,   i) {
             for (i = 1; i <= count[name]; i++) if (of_proxmox[name, i]) return 0
@@ -68,14 +69,12 @@ list_debian_fixes() {
 }
 
 # Prints the installed packages that add to the initrd, or rebuild it by a trigger or a command. No trial boot would follow at night.
-list_initrd_packages() (
-    set +f
-    cd /var/lib/dpkg/info || exit
+list_initrd_packages() {
     {
-        grep -lE '^(/usr/share|/etc)/initramfs-tools/.|^/usr/lib/dracut/.' -- *.list
-        grep -lE '^[^#]*(update-initramfs|dracut)' -- *.triggers *.preinst *.postinst *.postrm
-    } 2>/dev/null | sed 's/[.][a-z]*$//; s/:.*//'
-)
+        find /var/lib/dpkg/info -name '*.list' -exec grep -lE '^(/usr/share|/etc)/initramfs-tools/.|^/usr/lib/dracut/.' {} +
+        find /var/lib/dpkg/info -regex '.*[.]\(triggers\|preinst\|postinst\|postrm\)' -exec grep -lE '^[^#]*(update-initramfs|dracut)' {} +
+    } | sed 's|.*/||; s/[.][a-z]*$//; s/:.*//'
+}
 
 keep_to_fixes_of_leader() {
     {
