@@ -55,7 +55,7 @@ public sealed class CloneTests : IClassFixture<CloneLab>
 
         var conf = await File.ReadAllTextAsync(ConfFile(7210), TestContext.Current.CancellationToken);
         Assert.Matches(
-            "^#a copy\narch: amd64\ncores: 1\nfeatures: nesting=1\nhostname: twin\nmemory: 512\n"
+            "^#a copy\narch: amd64\ncores: 1\nfeatures: nesting=1\nhostname: twin\nmemory: 512\nmeta: rtime=[0-9]+,uid=[a-z2-7]{20}\n"
             + "net0: name=eth0,bridge=vmbr0,hwaddr=BC:24:11:(?!00:1C:20).{8},ip=10.99.28.32/16,type=veth\nonboot: 1\nostype: debian\n"
             + "protection: 1\nrootfs: local-lvm:vm-7210-disk-0,size=4G\nswap: 512\ntags: prod\nunprivileged: 1\n$",
             conf);

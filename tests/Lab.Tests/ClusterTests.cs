@@ -149,7 +149,7 @@ public sealed class ClusterTests
     {
         const string text = "command-cost-ms 0\nbase \nhost 1 pve1 10.99.0.11 8.4\nhost 2 pve2 10.99.0.12 9.2\nguest 100 lxc pve1 on one\nqdevice 10.99.0.9\nceph HEALTH_OK\nha 100\n";
         Assert.Equal(text, LabPlan.Parse(text).Format());
-        Assert.Equal("9.2", LabPlan.Parse("host 1 pve1 10.99.0.11\n").Hosts[0].Release); // as a plan of before there were releases
+        Assert.Equal("9.3", LabPlan.Parse("host 1 pve1 10.99.0.11\n").Hosts[0].Release);
         Assert.Throws<LabFailure>(() => LabPlan.Parse("host 1 pve1 10.99.0.11 6.4\n"));
     }
 

@@ -41,7 +41,7 @@ public sealed class ReleaseTests(MixedLab shared) : IClassFixture<MixedLab>
     [InlineData("old", "pve-manager/7.4-16/00000000 (running kernel: 5.15.108-1-pve)")]
     [InlineData("mid", "pve-manager/8.2.7/0000000000000000 (running kernel: 6.8.12-2-pve)")]
     [InlineData("late", "pve-manager/8.4.14/0000000000000000 (running kernel: 6.8.12-17-pve)")]
-    [InlineData("new", "pve-manager/9.2.11/0000000000000000 (running kernel: 6.17.4-1-pve)")]
+    [InlineData("new", "pve-manager/9.3.1/0000000000000000 (running kernel: 6.17.4-1-pve)")]
     public async Task Each_host_says_its_own_release(string host, string version)
     {
         Assert.Equal(version + "\n", await Lab.Must(host, "pveversion"));

@@ -37,7 +37,7 @@ public sealed class VotesTests
     public void A_plans_host_has_a_release_and_votes_in_any_order()
     {
         Assert.Equal(new PlannedHost("pve1", 1, "10.99.0.11", "8.4", 3), PlannedHost.Parse("1 pve1 10.99.0.11 votes=3 8.4"));
-        Assert.Equal("1 pve1 10.99.0.11 9.2 votes=0", PlannedHost.Parse("1 pve1 10.99.0.11 votes=0").Format());
+        Assert.Equal("1 pve1 10.99.0.11 9.3 votes=0", PlannedHost.Parse("1 pve1 10.99.0.11 votes=0").Format());
         Assert.Contains("votes= takes 0 to 255", Assert.Throws<LabFailure>(() => PlannedHost.Parse("1 pve1 10.99.0.11 votes=many")).Message, StringComparison.Ordinal);
         Assert.Throws<LabFailure>(() => PlannedHost.Parse("1 pve1"));
     }
