@@ -4,14 +4,14 @@ using NannyOrleans.Protocol.Ids;
 
 namespace NannyOrleans.Agent.Moves;
 
-/// <summary>What Proxmox VE has against single nodes, in its answers of both kinds of guests.</summary>
+/// <summary>Reads what Proxmox VE has against single nodes, in its answers for both kinds of guests.</summary>
 internal static class NodeBars
 {
     private const string Storages = "unavailable_storages";
     private const string Resources = "unavailable-resources";
     private const string HaRules = "blocking-ha-resources";
 
-    /// <summary>Why a node is not allowed, in a person's words; null when it is, or only has one of the <see cref="Refusals"/>.</summary>
+    /// <summary>Says why a node is not allowed; null when it is, or only has one of the <see cref="Refusals"/>.</summary>
     public static string? Of(NodeName node, JsonElement? allowed, JsonElement? notAllowed)
     {
         var bars = LenientJson.Members(LenientJson.Property(notAllowed, node.Value)).ToArray();
@@ -33,7 +33,7 @@ internal static class NodeBars
             foreach (var bar in LenientJson.Members(LenientJson.Property(notAllowed, node.Value)).Where(IsRefusal))
             {
                 var reason = LenientJson.Text(bar.Value, "required-version") is { } version
-                    ? $"it needs Proxmox VE {version} or newer there"
+                    ? $"the guest needs Proxmox VE {version} or newer there"
                     : $"Proxmox VE does not allow it ({bar.Name})";
                 refusals[node] = PlainText.Of(reason, 200);
             }

@@ -123,8 +123,15 @@ internal static class CampaignEnding
             Status = CampaignStatus.Aborted,
             Reason = note is null ? campaign.Reason : $"{campaign.Reason} {note}",
             EndedAt = now,
-            Nodes = [.. campaign.Nodes.Select(node => node.Step.IsEnd() ? node : node with { Step = node.Step is NodeStep.Pending ? NodeStep.Skipped : NodeStep.Failed, Work = [] })],
+            Nodes = [.. campaign.Nodes.Select(node => node.Step.IsEnd() ? node : EndTurn(node))],
         };
         return ended.Tell(null, note is null ? "Ended. Everything is put back." : $"Ended. {note}", now);
     }
+
+    private static NodeProgress EndTurn(NodeProgress node) => node with
+    {
+        Step = node.Step is NodeStep.Pending ? NodeStep.Skipped : NodeStep.Failed,
+        Note = node.IsPostponed ? PostponedReboots.DescribeUnfinished(node) : node.Note,
+        Work = [],
+    };
 }

@@ -188,13 +188,17 @@ public sealed record NodeProgress(NodeName Node, NodeStep Step)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool NeedsPassphrase { get; init; }
 
-    /// <summary>Whether it is updated, and gets a second turn for its reboot once the other nodes are updated.</summary>
+    /// <summary>True when it is updated, and gets a second turn for its reboot once the other nodes are updated.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WaitsForOthers { get; init; }
 
-    /// <summary>Whether it is between those two turns.</summary>
+    /// <summary>True between those two turns.</summary>
     [JsonIgnore]
     public bool IsPostponed => WaitsForOthers && Step is NodeStep.Pending;
+
+    /// <summary>True when it is left without a reboot that it needs and that was asked for. Its note says why.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool MissesReboot { get; init; }
 }
 
 /// <summary>Something that was asked of an agent or of the control plane, or is to be; its id makes asking twice harmless.</summary>

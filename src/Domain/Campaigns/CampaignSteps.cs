@@ -136,13 +136,14 @@ internal static partial class CampaignSteps
         }
 
         var needed = TimeSpan.FromSeconds(node.Guests is null ? order.Limits.RebootSeconds : 0);
+        var lacksCanary = campaign.Nodes.Any(one => one.Node == order.Canary && one.Step is NodeStep.Skipped);
+        var noCanary = lacksCanary ? $"The canary {order.Canary} was not done." : null;
         return node.Step switch
         {
-            NodeStep.Pending when node.IsPostponed => null, // it is updated, so only the time for its reboot counts
+            NodeStep.Pending when node.IsPostponed => lacksCanary ? $"{PostponedReboots.DescribeUnfinished(node)} {noCanary}" : null,
             NodeStep.Pending or NodeStep.Preflight when now >= slots.First(slot => slot.Node == node.Node).StartBy =>
                 $"{node.Node} would not be done by the end of the window.",
-            NodeStep.Pending when campaign.Nodes.Any(one => one.Node == order.Canary && one.Step is NodeStep.Skipped) =>
-                $"The canary {order.Canary} was not done.",
+            NodeStep.Pending => noCanary,
             NodeStep.Ready when now >= node.Deadline
                 && node.WaitsFor?.FirstOrDefault(gate => gate.Name is GroupedGuests.Gate) is { } room =>
                 $"{node.Node} is updated, but not rebooted. {room.Reason}",
@@ -303,7 +304,12 @@ internal static partial class CampaignSteps
         if (NewerVersions.ForbidsReboot(order, node.Node))
         {
             var note = $"{node.Node} needs a reboot and was not rebooted, because the approved plan didn't show one.";
-            return Restored(campaign, node with { Note = note }, now);
+            return Restored(campaign, node with { Note = note, MissesReboot = true }, now);
+        }
+
+        if (PostponedReboots.BeforeDrain(campaign, node, picture, now) is { } postponed)
+        {
+            return postponed;
         }
 
         var reason = seen.RebootRequired is null ? null : seen.RebootReason;

@@ -74,7 +74,9 @@ public static class HarmHalts
     /// <summary>Records harm on a node.</summary>
     internal static CampaignState Record(CampaignState campaign, NodeProgress node, string text)
     {
-        var updated = campaign.Nodes.Where(one => one.PatchedAt is not null || one.Step is NodeStep.Done || one.Node == node.Node);
+        // A node that waits for its reboot doesn't run the update yet.
+        var updated = campaign.Nodes.Where(
+            one => (one.PatchedAt is not null && !one.WaitsForOthers) || one.Step is NodeStep.Done || one.Node == node.Node);
         return campaign with { Harm = new(node.Node, text, [.. updated.Select(one => one.Node)], node.Agent) };
     }
 

@@ -39,11 +39,11 @@ internal static class MigrationBoundaries
     public static NodeName[] ListOlder(ClusterPicture picture, NodeName node) =>
         [.. picture.Nodes.Where(other => IsOlder(other, picture.Find(node))).Select(other => other.Node)];
 
-    /// <summary>Returns the cluster as it will be once these nodes have the highest version that any of them has or is offered.</summary>
+    /// <summary>Returns the cluster as it will be once these nodes have the highest version that any node has or is offered.</summary>
     public static ClusterPicture Update(ClusterPicture picture, IReadOnlyCollection<NodeName> nodes, string? offered = null)
     {
         var updated = picture.Nodes.Where(node => nodes.Contains(node.Node)).ToArray();
-        var versions = updated.Select(node => node.PveVersion).Append(offered).OfType<string>().ToLookup(MajorOf);
+        var versions = picture.Nodes.Select(node => node.PveVersion).Append(offered).OfType<string>().ToLookup(MajorOf);
         return picture with { Nodes = [.. picture.Nodes.Select(Project)] };
 
         NodePicture Project(NodePicture node)
@@ -92,17 +92,20 @@ internal static class MigrationBoundaries
         bool Stops(NodeName other, GuestPicture guest, GuestMove move)
         {
             var isTarget = move.Way is GuestWay.Ha ? MayBeChosenByHa(guest, move, other) : actual[move.Vmid].Target == other;
-            if (guest.IsRefusedBy(other))
+            var olderNode = picture.Find(other)!;
+            if (guest.IsRefusedBy(other) || IsKnownBetween(olderNode, picture.Find(node)))
             {
                 return isTarget || actual[move.Vmid].Way is GuestWay.ShutDown;
             }
 
             // Proxmox VE only answers for a guest without its snapshots once they are gone, and a point release is the likeliest boundary.
-            var olderVersion = picture.Find(other)!.PveVersion!;
-            var mayWasteSnapshots = move.RemovesSnapshots && !next.Contains(other) && PointOf(olderVersion) != PointOf(version);
-            return isTarget && (mayWasteSnapshots || Known.Any(boundary => Crosses(boundary, olderVersion, version)));
+            return isTarget && move.RemovesSnapshots && !next.Contains(other) && PointOf(olderNode.PveVersion!) != PointOf(version);
         }
     }
+
+    /// <summary>True when guests are known to be unable to migrate from the newer of two nodes to the older one.</summary>
+    public static bool IsKnownBetween(NodePicture older, NodePicture? newer) =>
+        IsOlder(older, newer) && Known.Any(boundary => Crosses(boundary, older.PveVersion!, newer!.PveVersion!));
 
     public static bool IsOlder(NodePicture node, NodePicture? than) =>
         node.PveVersion is { } own && than?.PveVersion is { } other

@@ -31,8 +31,9 @@ internal static class PostponedReboots
             return AwaitNewAnswer(campaign, node, picture, now);
         }
 
+        var dropped = $"{node.Node} needs a reboot and was not rebooted, because {obstacle}. Start a rolling update of all nodes.";
         node = next is []
-            ? node with { Note = $"{node.Node} needs a reboot and was not rebooted: {obstacle}. Update all nodes, or shut the guest down." }
+            ? node with { Note = dropped, MissesReboot = true }
             : Postpone(node, $"{node.Node} reboots after the other nodes are updated, because {obstacle}.");
         return Restored(campaign.Tell(node.Node, node.Note!, now), node, now);
     }
@@ -58,6 +59,9 @@ internal static class PostponedReboots
         node = node with { WaitsForOthers = false, Note = null, Approved = false, SnapshotsRemoved = null, Anew = 0 };
         return campaign.Go(node, NodeStep.Assess, $"Returning to {node.Node} for its reboot.", now);
     }
+
+    /// <summary>Describes a postponed node that gets no second turn.</summary>
+    public static string DescribeUnfinished(NodeProgress node) => $"{node.Node} is updated, but not rebooted.";
 
     private static NodeProgress Postpone(NodeProgress node, string note) => node with { WaitsForOthers = true, Note = note };
 

@@ -29,8 +29,25 @@ public static class ReleaseMoves
         return $"This cluster has different releases of Proxmox VE: {string.Join("; ", releases)}. No guest migrates to an older release.";
     }
 
-    /// <summary>Says what is against a move: <c>never</c> for an older release, <c>wait</c> for an unknown one. Else null.</summary>
+    /// <summary>
+    /// Says what is against a move: <c>never</c> for an older release or across one of the known <see cref="MigrationBoundaries"/>, and
+    /// <c>wait</c> for an unknown release. Else null.
+    /// </summary>
     internal static GateResult? Against(ClusterPicture picture, NodeName from, NodeName to)
+    {
+        var source = picture.Find(from);
+        var target = picture.Find(to);
+        if (target is null || !MigrationBoundaries.IsKnownBetween(target, source))
+        {
+            return AgainstRelease(picture, from, to);
+        }
+
+        var reason = $"{to} runs Proxmox VE {target.PveVersion}, which is older than {source!.PveVersion} on {from}";
+        return new(Gate, GateVerdict.Never, reason);
+    }
+
+    // HA keeps to a boundary within a release by itself.
+    private static GateResult? AgainstRelease(ClusterPicture picture, NodeName from, NodeName to)
     {
         if (from == to || !IsMixed(picture))
         {
@@ -67,10 +84,10 @@ public static class ReleaseMoves
 
         var targets = picture.Nodes.Select(other => other.Node)
             .Where(other => guest.Route?.Barred.ContainsKey(other) is not true).ToArray();
-        var found = targets.Select(other => Against(picture, node, other));
+        var found = targets.Select(other => AgainstRelease(picture, node, other));
         if (!isUpgraded && guest.HaFailback is not false)
         {
-            found = found.Concat(targets.Select(other => Against(picture, other, node)));
+            found = found.Concat(targets.Select(other => AgainstRelease(picture, other, node)));
         }
 
         return found.OfType<GateResult>().MaxBy(gate => gate.Verdict);
@@ -105,7 +122,7 @@ public static class ReleaseMoves
         foreach (var move in (node.Guests ?? []).Where(move => move.Way is GuestWay.Ha))
         {
             var newer = picture.Nodes.Where(other => move.Barred?.Contains(other.Node) is not true)
-                .Select(other => Against(picture, other.Node, node.Node)).OfType<GateResult>().FirstOrDefault();
+                .Select(other => AgainstRelease(picture, other.Node, node.Node)).OfType<GateResult>().FirstOrDefault();
             if (newer is not null && WhyDown(campaign, move, node, newer, picture, now) is { } down)
             {
                 return [down with { Name = wasTold ? UpgradeGate : down.Name, Reason = $"{stays} {down.Reason}" }];
@@ -150,7 +167,7 @@ public static class ReleaseMoves
                 : null;
         }
 
-        return Against(picture, at.Node, node.Node) is { } against
+        return AgainstRelease(picture, at.Node, node.Node) is { } against
             ? new(UpgradeGate, GateVerdict.Wait, $"HA would migrate {named} back, but {against.Reason}. Upgrade {node.Node}, or {cure}")
             : null;
     }

@@ -106,7 +106,7 @@ internal sealed class CampaignGroups(ClusterId cluster, IGrainFactory grains)
             return guests;
         }
 
-        var others = campaign.Nodes.Where(node => node.Step is NodeStep.Pending or NodeStep.Failed or NodeStep.Skipped)
+        var others = campaign.Nodes.Where(node => node.Step is NodeStep.Pending or NodeStep.Failed or NodeStep.Skipped && !node.IsPostponed)
             .Select(node => GuestPatches.Of(campaign.Order, view.Nodes.FirstOrDefault(one => one.Name == node.Node))
                 ?? (node.Step is NodeStep.Pending ? null : [])).ToArray();
         return others.Contains(null)

@@ -49,7 +49,7 @@ public sealed class RouteTests
     [InlineData("""{"pve2":{"blocking-ha-resources":[{"sid":"vm:200","cause":"node-affinity"}]}}""", """["pve3"]""", "pve2: HA's rules keep it apart from that host")]
     [InlineData("""{"pve2":{"something-new":1}}""", """["pve3"]""", "pve2 for now: Proxmox VE does not allow it (something-new)")]
     [InlineData("""{"pve2":{"guest-identity-unsupported":{"version":"9.2.11","required-version":"9.2.33"}}}""", """["pve3"]""",
-        "pve2 for now: it needs Proxmox VE 9.2.33 or newer there")]
+        "pve2 for now: the guest needs Proxmox VE 9.2.33 or newer there")]
     [InlineData("{}", """["pve3"]""", "pve2: Proxmox VE does not allow it")]
     public void What_Proxmox_has_against_a_node_is_said(string notAllowed, string allowed, string expected) => Assert.Equal(expected, Said(VmRoute.Read(
         new(200), $$"""{"running":1,"allowed_nodes":{{allowed}},"not_allowed_nodes":{{notAllowed}},"local_disks":[]}""", GuestConf.Parse(GuestType.Qemu, ""), Rules())));

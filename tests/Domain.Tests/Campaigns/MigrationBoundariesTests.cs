@@ -1,5 +1,6 @@
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Domain.Guests;
+using NannyOrleans.Domain.Schedules;
 using NannyOrleans.Domain.Updates;
 using NannyOrleans.Protocol.Ids;
 using NannyOrleans.Protocol.Inventories;
@@ -72,6 +73,90 @@ public sealed class MigrationBoundariesTests
         Assert.Null(plan.Refusal);
         Assert.Matches(reboot, forecast.Restart.Text);
         Assert.Equal(updatesAll ? [DowntimeKind.None] : [], forecast.Guests!.Select(downtime => downtime.Kind));
+    }
+
+    [Theory]
+    [InlineData("9.3.1 9.2.11 9.2.11", "snapshot", "^ShutDown  False .*older than 9.3.1")]
+    [InlineData("9.2.11 9.3.1 9.2.11", "plain", "^Migrate pve3 False ")]
+    [InlineData("9.2.11 9.3.1 9.3.1", "plain", "^Migrate pve2 False .*It stays there")]
+    public void A_known_boundary_also_counts_when_Proxmox_VE_is_not_updated(string versions, string guest, string expected)
+    {
+        var order = All with { Exclusions = ["pve-manager"] };
+
+        var move = Assert.Single(CampaignPlan.Of(order, Cluster(versions, guest), null, Some.Noon).Nodes[0].Guests!);
+
+        Assert.Matches(expected, $"{move.Way} {move.Target} {move.RemovesSnapshots} {move.Reason}");
+    }
+
+    [Fact]
+    public void Nobody_is_asked_to_approve_a_reboot_that_has_to_wait()
+    {
+        var first = new NodeProgress(Some.Pve1, NodeStep.Assess) { PatchedAt = Some.Noon, Since = Some.Noon.AddMinutes(-1) };
+        var campaign = Campaign(All with { ApproveReboots = true }, first, new(Some.Pve2, NodeStep.Pending));
+
+        var node = Look(campaign, "9.3.1 9.2.11 9.2.11").Nodes[0];
+
+        Assert.Equal((NodeStep.Settle, true), (node.Step, node.WaitsForOthers));
+    }
+
+    [Fact]
+    public void A_node_that_waits_for_its_reboot_is_still_kept_from_a_harmful_update()
+    {
+        var rebooted = new NodeProgress(Some.Pve1, NodeStep.Back) { PatchedAt = Some.Noon, Rebooted = true };
+
+        var campaign = HarmHalts.Record(Campaign(All, rebooted, Postponed(Some.Pve2)), rebooted, "Its guests are down.");
+
+        Assert.Equal([Some.Pve1], campaign.Harm!.Updated);
+    }
+
+    [Fact]
+    public void No_node_boots_a_kernel_that_the_canary_has_not_booted()
+    {
+        var order = All with { Canary = Some.Pve1, Scheduled = [new(Some.Pve2, Some.Noon, false)], WindowEnd = Some.Noon.AddHours(5) };
+
+        var campaign = Look(Campaign(order, new(Some.Pve1, NodeStep.Skipped), Postponed(Some.Pve2)), "9.3.1 9.3.1 9.3.1");
+
+        Assert.Equal(NodeStep.Skipped, campaign.Nodes[1].Step);
+        Assert.Equal("pve2 is updated, but not rebooted. The canary pve1 was not done.", campaign.Nodes[1].Note);
+    }
+
+    [Theory]
+    [InlineData(CampaignStatus.Halted)]
+    [InlineData(CampaignStatus.Aborted)]
+    public void A_run_reports_an_updated_node_whose_reboot_never_came(CampaignStatus status)
+    {
+        var campaign = Campaign(All, Postponed(Some.Pve1)) with { Status = status, Reason = "pve2 has failed." };
+        campaign = status is CampaignStatus.Aborted ? CampaignEnding.End(campaign, Some.Noon) : campaign;
+
+        var result = RunWork.Result(new("a", "pve1", Some.Key), campaign, Some.Noon);
+
+        Assert.Equal(new("campaign-stopped", "pve1 is updated, but not rebooted. pve2 has failed."), result.Reason);
+    }
+
+    [Fact]
+    public void A_run_reports_a_reboot_that_was_dropped()
+    {
+        var campaign = Campaign(OnlyFirst, new NodeProgress(Some.Pve1, NodeStep.Ready) { PatchedAt = Some.Noon });
+        campaign = Look(campaign, "9.3.1 9.2.11 9.2.11");
+        campaign = campaign with { Nodes = [campaign.Nodes[0] with { Step = NodeStep.Done }] };
+
+        var result = RunWork.Result(new("a", "pve1", Some.Key), campaign, Some.Noon);
+
+        var lines = new ResultReport([], []).Build([Schedules.Scheduled.Run(result)]).Lines;
+        Assert.Contains(lines, line => line.Text.StartsWith("pve1 needs a reboot and was not rebooted", StringComparison.Ordinal));
+    }
+
+    private static NodeProgress Postponed(NodeName node) =>
+        new(node, NodeStep.Pending) { PatchedAt = Some.Noon, WaitsForOthers = true, Note = "It waits." };
+
+    private static CampaignState Campaign(CampaignOrder order, params NodeProgress[] nodes) =>
+        new() { Id = Some.Id(1), Order = order, Nodes = nodes };
+
+    private static CampaignState Look(CampaignState campaign, string versions)
+    {
+        var picture = Cluster(versions, "plain");
+        picture = picture with { Nodes = [.. picture.Nodes.Select(node => node with { RebootRequired = true })] };
+        return CampaignMachine.Look(campaign, picture, Some.Noon, () => Some.Id(2));
     }
 
     private static ClusterPicture Cluster(string versions, string kind)

@@ -62,6 +62,7 @@ internal static partial class Stored
         HaState = "started",
         StartedAt = Noon.AddDays(-1),
         SmbiosUuid = "4c4c4544-0042-3510-8054-b4c04f4a4d32",
+        Uid = "abcdefghijklmnopqrst",
         QemuAgent = true,
         OldCode = new(["nginx"], ["tmux"]) { StartedAt = Noon.AddDays(-1), Problem = "a process cannot be read" },
         Entrypoint = "/app",
@@ -318,6 +319,7 @@ internal static partial class Stored
     {
         FormerMacs = "bc:24:11:00:00:02",
         Uuid = "8c1a4a3e-0f6b-4c0e-9d55-1f2f3a4b5c6d",
+        Uid = "abcdefghijklmnopqrst",
         Since = Noon,
         DeletedAt = Noon,
     };
@@ -594,6 +596,8 @@ internal static partial class Stored
                     BadKernel = "7.0.14-1-pve",
                     HasFailedChecks = true,
                     NeedsPassphrase = true,
+                    WaitsForOthers = true,
+                    MissesReboot = true,
                     Agent = AgentId.Parse("01M83HW1FS84TGPXTCYJ45S8G9"),
                     Kernel = "6.17.4-1-pve",
                 },

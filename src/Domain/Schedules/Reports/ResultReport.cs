@@ -155,7 +155,7 @@ public sealed class ResultReport(IReadOnlyList<AgentRow> down, IReadOnlyList<Exc
 
         // Stopped and unsupported guests would be in every report.
         var skipped = targets
-            .Where(target => target.Status is TargetStatus.Skipped || target.Reason?.Code is RunWork.RebootNotApproved)
+            .Where(target => target.Status is TargetStatus.Skipped || target.Reason?.Code is RunWork.NotRebooted)
             .Where(target => target.SecondTryOf is null && !RunMachines.IsOnPurpose(target))
             .Where(target => target.Reason?.Code is not (null or "not-running" or "not-covered" or "requires-agent"))
             .GroupBy(target => target.Reason!.Message, target => target.Name)

@@ -14,7 +14,7 @@ namespace NannyOrleans.Domain.Schedules;
 public static class RunWork
 {
     /// <summary>The reason of a node that was updated, but left without the reboot that it needs.</summary>
-    internal const string RebootNotApproved = "not-approved";
+    internal const string NotRebooted = "not-rebooted";
 
     /// <summary>The batch of a run's present dry runs or work.</summary>
     public static BatchState Batch(ScheduleRun run, DateTimeOffset now) => new()
@@ -138,15 +138,18 @@ public static class RunWork
             null => host.Skip(new("left-out", "This node is not among the schedule's nodes (option nodes).")),
             { Step: NodeStep.Done, Rebooted: true } node =>
                 host with { Status = TargetStatus.Succeeded, Reason = null, WasRebooted = true, Reboot = DescribeReboot(node) },
-            { Step: NodeStep.Done, Note: { } note } when NewerVersions.ForbidsReboot(campaign.Order!, host.Via.Node) =>
-                host with { Status = TargetStatus.Succeeded, Reason = new(RebootNotApproved, note) },
+            { Step: NodeStep.Done, MissesReboot: true, Note: { } note } =>
+                host with { Status = TargetStatus.Succeeded, Reason = new(NotRebooted, note) },
             { Step: NodeStep.Done } => host with { Status = TargetStatus.Succeeded, Reason = null },
+            { Step: NodeStep.Pending or NodeStep.Skipped, WaitsForOthers: true } node
+                when isLeft && campaign.Status is not CampaignStatus.Completed =>
+                host.Skip(stopped with { Message = $"{PostponedReboots.DescribeUnfinished(node)} {stopped.Message}" }),
             { Step: NodeStep.Skipped, Note: { } note } => host.Skip(new(JobCode.TooLate, note)),
             { Step: NodeStep.Failed, Note: { } note } when !stopped.Message.StartsWith(note, StringComparison.Ordinal) =>
                 host with { Status = TargetStatus.Failed, Reason = new("node-failed", note) },
             _ when campaign.Status is CampaignStatus.Aborted => host.Skip(host.Reason ?? stopped), // an abort notes its own reason
             { Step: NodeStep.Pending } when isLeft => host.Skip(stopped),
-            { Step: NodeStep.Pending } => host,
+            { Step: NodeStep.Pending, IsPostponed: false } => host,
             _ when isLeft => host with { Status = TargetStatus.Failed, Reason = stopped },
             _ => host with { Status = TargetStatus.Running },
         };

@@ -214,7 +214,7 @@ internal static partial class CampaignWords
     {
         NodeStep.PatchGuests when mode is PatchMode.DryRun => "checking guests for updates",
         NodeStep.Patch when mode is PatchMode.DryRun => "checking for updates",
-        NodeStep.Pending => "not begun",
+        NodeStep.Pending => "waiting",
         NodeStep.Preflight => "checking",
         NodeStep.PatchGuests => "updating guests",
         NodeStep.Patch => "updating",

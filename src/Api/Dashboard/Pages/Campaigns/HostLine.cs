@@ -83,7 +83,7 @@ public sealed record HostLine(
             }
 
             var phases = Enum.GetValues<HostPhase>().Where(IsOrdered).ToArray();
-            return 100 * phases.Count(phase => phase < Phase(Host.Step)) / phases.Length;
+            return 100 * phases.Count(phase => phase < PhaseNow) / phases.Length;
         }
     }
 
@@ -109,6 +109,7 @@ public sealed record HostLine(
         NodeStep.Done => Took is null ? "Done" : $"Done in {CampaignWords.Time(Took.Value)}",
         NodeStep.Failed => WasEnded ? "Ended here" : "Failed",
         NodeStep.Skipped => "Skipped",
+        _ when Host.IsPostponed => "Updated, waits for its reboot",
         _ => "Waits for its turn",
     };
 
@@ -128,6 +129,8 @@ public sealed record HostLine(
             return [.. Guests?.Skipped ?? [], .. told.Select(text => text[GuestPatches.Skipped.Length..])];
         }
     }
+
+    private HostPhase? PhaseNow => Host.IsPostponed ? HostPhase.MoveGuests : Phase(Host.Step);
 
     private bool WasEnded => Campaign.Status is CampaignStatus.Aborted
         && (Host.Note is null || Campaign.Reason?.StartsWith(Host.Note, StringComparison.Ordinal) is true);
@@ -179,7 +182,7 @@ public sealed record HostLine(
     private HostStep StepOf(HostPhase phase)
     {
         var name = NameOf(phase);
-        var current = Phase(Host.Step);
+        var current = PhaseNow;
         if (IsCurrent && phase == current)
         {
             return Current(phase, name);
@@ -292,7 +295,7 @@ public sealed record HostLine(
     private string Expected(HostPhase phase)
     {
         var forecast = Plan?.Forecast;
-        var isDecided = PhaseOf(Host.Step) >= HostPhase.MoveGuests;
+        var isDecided = Host.IsPostponed || PhaseOf(Host.Step) >= HostPhase.MoveGuests;
         var outlook = isDecided ? RebootOutlook.Expected : forecast?.Restart.Outlook;
         var down = forecast?.Guests?.Count(guest => guest.Kind is not DowntimeKind.None);
         return (phase, outlook) switch
