@@ -150,7 +150,8 @@ public sealed class IsolationTests(IsolationLab lab) : IClassFixture<IsolationLa
         var output = await Node.Ctl("install", $"{guest.Vmid}", "--source", "application", "--yes");
 
         Assert.True(await guest.Run("cat /opt/version") is "1\n", output);
-        Assert.Equal(isHeld ? ["application:notes"] : [], await ListHeld(guest));
+        var holds = (await Node.Server.Get("/api/packages/exceptions")).AsArray();
+        Assert.True(isHeld == holds.Any(hold => $"{hold!["name"]}" == $"notes-{guest.Vmid}"), output);
     }
 
     [Fact]
