@@ -238,7 +238,7 @@ public sealed class ApplicationTests
     [Theory]
     [InlineData("echo Looking", Newer, "not-updated", "^(?!.*Looking).*still at 1.0.*task's output")]
     [InlineData("", NoNewest, "not-updated", "could not be downloaded", Traits = [TestSize.Trait, TestSize.Long])]
-    [InlineData("printf '\\r\\033[K  ✖️  \\033[31mOn hold\\033[m\\n ✘ Ask us.\\n'", NoNewest, "not-updated", "reported: “On hold. Ask us”")]
+    [InlineData("printf '\\r\\033[K  ✖️  \\033[31mOn hold\\033[m\\n ✘ Ask us.\\n'", NoNewest, "not-updated", "an error: “On hold. Ask us”")]
     [InlineData("echo 'curl: (22) error: 404'", Newer, "not-updated", "no longer exists", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("echo 'User exited script'", NoNewest, "not-updated", "no silent mode", Traits = [TestSize.Trait, TestSize.Long])]
     [InlineData("echo Running; exit 75", Newer, "application-needs-person", "by hand", Traits = [TestSize.Trait, TestSize.Long])]
@@ -319,6 +319,20 @@ public sealed class ApplicationTests
 
         machine.Write("/usr/local/community-scripts/breaking-changes.seen", "7\n");
         Assert.Equal("1.0 2.0", Change(await Run(machine, [Newer])));
+    }
+
+    [Fact]
+    public async Task A_warning_that_a_failed_run_has_marked_as_seen_comes_with_the_update_that_succeeds()
+    {
+        await using var machine = await WithAdvisories("""[{"pr_number":7,"summary":"A new port"}]""", script: """
+            mkdir -p /usr/local/community-scripts; echo 7 >/usr/local/community-scripts/breaking-changes.seen
+            [ ! -e /srv/online ] || echo 2.0 >~/.my-wiki
+            """);
+        Assert.Null((await Run(machine, [Newer]))["notices"]);
+
+        machine.Write("/srv/online", "");
+
+        Assert.EndsWith("A new port.", $"{(await Run(machine, [Newer]))["notices"]![0]!["message"]}");
     }
 
     [Fact]
@@ -481,9 +495,9 @@ public sealed class ApplicationTests
         return machine;
     }
 
-    private static async Task<DebianMachine> WithAdvisories(string answer, int status = 200)
+    private static async Task<DebianMachine> WithAdvisories(string answer, int status = 200, string script = "echo 2.0 >~/.my-wiki")
     {
-        var machine = await WithHelper("echo 2.0 >~/.my-wiki");
+        var machine = await WithHelper(script);
         machine.Write("/usr/bin/update", $"export SCRIPT_SLUG=\"wiki\"\n{Entry}");
         machine.Write("/srv/advisories", answer);
         machine.Write("/usr/bin/curl", $$"""

@@ -376,7 +376,6 @@ install_application() {
     [ -z "$address" ] || remember_places
     run_update
     exit_code=$rc
-    [ -z "$address" ] || report_advisories
     output=$(point_to_output)
     find_obstacle
     if [ -n "$stopping" ]; then
@@ -385,7 +384,7 @@ install_application() {
         look_after
         if [ "$exit_code" -eq 0 ]; then judge_exit_0; else judge_failure; fi
     fi
-    [ -z "$address" ] || remember_leftovers
+    [ -z "$address" ] || { remember_leftovers; report_advisories; }
     note_tried
     list_application_after
 }
@@ -513,7 +512,7 @@ find_obstacle() {
         obstacle="The helper script has no silent mode, and nobody can answer here. Name one that has in $helper_file."
     elif [ -z "$wants_person" ]; then
         script_errors=$(list_script_errors)
-        [ -z "$script_errors" ] || obstacle="The helper script reported: $(quote_output "$script_errors")."
+        [ -z "$script_errors" ] || obstacle="The helper script reported an error: $(quote_output "$script_errors")."
         [ -z "$is_download_failed" ] || obstacle="${obstacle:+$obstacle }Check the guest's DNS and network, or try again in an hour."
     fi
 }

@@ -84,14 +84,19 @@ add_expired_advisories() {
 describe_advisories() {
     [ -f "$work/advisories" ] && awk -F '\t' -v kind="$1" '
         $1 == kind && !count++ { text = $3 }
-        END { print text (count > 1 ? " There are " count " such advisories." : ""); exit !count }' "$work/advisories"
+        END { print text (count > 1 ? " See community-scripts.org for " (count - 1) " more." : ""); exit !count }' "$work/advisories"
 }
 
-# The script has just recorded its advisories as seen, so a later manual update won't show them.
+# The script has just recorded its advisories as seen, even if it has failed. So the warning waits in a file for an update that succeeds.
 report_advisories() {
+    warning=$kept_directory/$name.warning
     if text=$(describe_advisories note); then
-        notice advisory "The maintainers of $name warn of a breaking change. $text"
+        printf '%s\n' "The maintainers of $name warn of a breaking change. $text" >"$warning"
     elif output_has 'breaking change advisory'; then
-        notice advisory "The maintainers of $name warn of a breaking change, which the task's output describes."
+        printf '%s\n' "The maintainers of $name warn of a breaking change, which community-scripts.org describes." >"$warning"
+    fi
+    if [ -z "$failure" ] && [ -s "$warning" ]; then
+        notice advisory "$(head -n 1 "$warning")"
+        rm -f "$warning"
     fi
 }

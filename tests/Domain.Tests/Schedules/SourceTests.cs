@@ -151,6 +151,7 @@ public sealed class SourceTests
         var line = Assert.Single(new ResultReport([], []).Build([run]).Lines);
 
         Assert.Equal((ReportTopic.Skipped, "Export first."), (line.Topic, line.Text));
+        Assert.Equal(1, run.Targets[0].Held);
     }
 
     [Fact]

@@ -180,7 +180,7 @@ public static class RunPlans
     internal static RunTarget Finish(RunTarget target, OperationRecord check)
     {
         var held = check.Findings?.Notices?.Where(notice => notice.Code is UpdateHeld).ToArray();
-        var finished = target with { Status = TargetStatus.Succeeded, Held = RunOutcomes.HeldIn(check) };
+        var finished = target with { Status = TargetStatus.Succeeded, Held = RunOutcomes.HeldIn(check) + (held?.Length ?? 0) };
         return ExploitedFixes.After(held is [_, ..] ? finished with { Notices = held } : finished, check);
     }
 
