@@ -48,7 +48,9 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
     /// <param name="picture">The cluster.</param>
     /// <param name="serverOn">The node this server itself runs on as a guest; null when on none, or not known.</param>
     /// <param name="now">The server's clock.</param>
-    public static CampaignPlan Of(CampaignOrder order, ClusterPicture picture, NodeName? serverOn, DateTimeOffset now)
+    /// <param name="offered">The version of pve-manager that the nodes get; null for none, or when that isn't known.</param>
+    public static CampaignPlan Of(
+        CampaignOrder order, ClusterPicture picture, NodeName? serverOn, DateTimeOffset now, string? offered = null)
     {
         if (order.ByHand)
         {
@@ -99,8 +101,8 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
             return new(order, [], count.Value?.View(), unfit);
         }
 
-        var updated = MigrationBoundaries.Update(picture, MigrationBoundaries.ListUpdated(order, picture));
-        var nodes = wanted.Select(node => NodePlan.Of(order, node, updated, count, now)).ToArray();
+        var updated = MigrationBoundaries.Update(picture, MigrationBoundaries.ListUpdated(order, picture), offered);
+        var nodes = wanted.Select(PlanNode).ToArray();
         string[] notes = order.Mode is PatchMode.DryRun
             ? []
             : [.. CephGates.Notes(order, picture, now), .. BootGates.Notes(order, picture)];
@@ -114,6 +116,12 @@ public sealed record CampaignPlan(CampaignOrder Order, IReadOnlyList<NodePlan> N
                 ? null
                 : string.Join(' ', reverted.Select(node => KernelReverts.Describe(order, picture.Find(node)))),
         };
+
+        NodePlan PlanNode(NodeName node)
+        {
+            var staysUp = MigrationBoundaries.FindObstacle(order, node, updated, next: [], now) is not null;
+            return NodePlan.Of(staysUp ? order with { Reboot = RebootPolicy.Never } : order, node, updated, count, now);
+        }
 
         CampaignPlan Refused(string code, string message) => new(order, [], count.Value?.View(), new(code, message));
     }

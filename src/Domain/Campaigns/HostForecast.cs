@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using NannyOrleans.Domain.Exceptions;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Updates;
+using NannyOrleans.Protocol;
 using NannyOrleans.Protocol.Jobs;
 
 namespace NannyOrleans.Domain.Campaigns;
@@ -24,8 +25,14 @@ public sealed record HostForecast(
     /// <param name="picture">The cluster.</param>
     /// <param name="pending">What the node lacked at its last check; null when that can't be read.</param>
     /// <param name="now">The server's clock.</param>
+    /// <param name="offered">The result of <see cref="FindManager"/> for all nodes of the plan.</param>
     public static HostForecast Of(
-        CampaignOrder order, NodePlan plan, ClusterPicture picture, IReadOnlyList<PendingUpdate>? pending, DateTimeOffset now)
+        CampaignOrder order,
+        NodePlan plan,
+        ClusterPicture picture,
+        IReadOnlyList<PendingUpdate>? pending,
+        DateTimeOffset now,
+        string? offered = null)
     {
         var seen = picture.Find(plan.Node);
         string[] packages = [.. (pending ?? []).Where(update => IsInstalled(order, update)).Select(update => update.Package)];
@@ -47,17 +54,16 @@ public sealed record HostForecast(
             listed = [];
         }
 
-        var offered = pending?.FirstOrDefault(update => update.Package is MigrationBoundaries.Manager && IsInstalled(order, update));
         var updated = MigrationBoundaries.ListUpdated(order, picture);
-        var atItsTurn = MigrationBoundaries.Update(picture, [plan.Node], offered?.Available);
-        picture = MigrationBoundaries.Update(picture, updated, offered?.Available);
+        var atItsTurn = MigrationBoundaries.Update(picture, [plan.Node], offered);
+        picture = MigrationBoundaries.Update(picture, updated, offered);
 
         var restart = RebootForecast.Of(order, plan, seen, packages, areAllKnown);
         if (restart.Outlook is not RebootOutlook.None)
         {
             if (MigrationBoundaries.FindObstacle(order, plan.Node, picture, next: [], now) is { } obstacle)
             {
-                restart = new(RebootOutlook.None, [obstacle], $"No reboot ({obstacle})");
+                restart = new(RebootOutlook.None, [obstacle], $"No reboot ({obstacle}), unless you update all nodes");
             }
             else if (MigrationBoundaries.FindObstacle(order, plan.Node, atItsTurn, updated, now) is not null)
             {
@@ -92,6 +98,11 @@ public sealed record HostForecast(
             return downtime.Within(order.Limits.DrainSeconds, copy);
         }
     }
+
+    /// <summary>Finds the highest version of pve-manager that an order would install; null for none.</summary>
+    public static string? FindManager(CampaignOrder order, IEnumerable<PendingUpdate> pending) => pending
+        .Where(update => update.Package is MigrationBoundaries.Manager && IsInstalled(order, update))
+        .Select(update => update.Available).OfType<string>().Max(DebianVersion.Order);
 
     private static bool IsInstalled(CampaignOrder order, PendingUpdate update)
     {

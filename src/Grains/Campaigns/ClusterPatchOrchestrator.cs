@@ -73,9 +73,17 @@ internal sealed partial class ClusterPatchOrchestrator(
 
         var seen = order.MayStopCeph() ? await GrainFactory.PictureForTakeDown(Id, order.Nodes, clock) : await Cluster.Picture(pace: null);
         var picture = await Groups.WithHolds(await Groups.WithWatches(await Groups.Into(seen.Picture)));
-        var plan = CampaignPlan.Of(order, picture, seen.ServerOn, clock.GetUtcNow());
+        var chosen = picture.Nodes.Where(node => order.Nodes?.Contains(node.Node) is not false);
+        var pending = (await Task.WhenAll(chosen.Select(async node => (node.Node, await PendingOn(node.Agent))))).ToDictionary();
+        var offered = HostForecast.FindManager(order, pending.Values.SelectMany(updates => updates ?? []));
+        var now = clock.GetUtcNow();
+        var plan = CampaignPlan.Of(order, picture, seen.ServerOn, now, offered);
         order = order.RemoveKernel is null ? order : plan.Order; // "newest" is a release by now
-        plan = plan.WithForecasts(await Task.WhenAll(plan.Nodes.Select(node => WithForecast(order, node, picture))), picture);
+        var nodes = plan.Nodes.Select(node => node with
+        {
+            Forecast = HostForecast.Of(order, node, picture, pending.GetValueOrDefault(node.Node), now, offered),
+        });
+        plan = plan.WithForecasts([.. nodes], picture);
         if (order.Guests is GuestsFirst.None)
         {
             return plan;
@@ -192,12 +200,6 @@ internal sealed partial class ClusterPatchOrchestrator(
     }
 
     public Task ReceiveReminder(string reminderName, TickStatus status) => HasMore ? Look() : Disarm();
-
-    private async Task<NodePlan> WithForecast(CampaignOrder order, NodePlan node, ClusterPicture picture)
-    {
-        var pending = await PendingOn(picture.Find(node.Node)?.Agent);
-        return node with { Forecast = HostForecast.Of(order, node, picture, pending, clock.GetUtcNow()) };
-    }
 
     private async Task<IReadOnlyList<PendingUpdate>?> PendingOn(AgentId? host)
     {

@@ -67,12 +67,24 @@ public sealed class MigrationBoundariesTests
         var picture = Cluster(versions, guest);
         var manager = new PendingUpdate("host", "pve1", default, "pve-manager", "9", "9.3.1", false, null, null, Some.Noon, Some.Noon);
 
-        var plan = CampaignPlan.Of(order, picture, null, Some.Noon);
-        var forecast = HostForecast.Of(order, plan.Nodes[0], picture, [manager], Some.Noon);
+        var offered = HostForecast.FindManager(order, [manager]);
+        var plan = CampaignPlan.Of(order, picture, null, Some.Noon, offered);
+        var forecast = HostForecast.Of(order, plan.Nodes[0], picture, [manager], Some.Noon, offered);
 
         Assert.Null(plan.Refusal);
         Assert.Matches(reboot, forecast.Restart.Text);
         Assert.Equal(updatesAll ? [DowntimeKind.None] : [], forecast.Guests!.Select(downtime => downtime.Kind));
+        Assert.Equal(updatesAll ? 1 : 0, plan.Nodes[0].Guests!.Count);
+    }
+
+    [Fact]
+    public void The_plan_names_a_target_that_gets_the_update_too()
+    {
+        var order = All with { Nodes = [Some.Pve1, Seen.Name(2)] };
+
+        var plan = CampaignPlan.Of(order, Cluster("9.2.11 9.2.11 9.2.11", "plain"), null, Some.Noon, offered: "9.3.1");
+
+        Assert.Equal(Seen.Name(2), Assert.Single(plan.Nodes[0].Guests!).Target);
     }
 
     [Theory]
