@@ -143,7 +143,7 @@ public sealed class UpstreamReleasePollerTests
         var reply = await new ForgeClient(new() { GitHubUrl = forge.Address }, new FakeTimeProvider())
             .Ask(new("https://github.com/acme/shop", prefix), TestContext.Current.CancellationToken);
 
-        Assert.Equal((version, requests), (reply.Version, forge.Requests.Count()));
+        Assert.Equal((version, requests), (reply.Version, forge.Requests.Count));
     }
 
     [Fact]

@@ -87,9 +87,11 @@ internal sealed class GuestBackups(PveGuest guest, string? only = null)
 
         var current = await guest.ReadOnAnyNode();
         var saved = GuestConf.Parse(current.Type, text);
-        if (saved.Uid is not null && current.Conf.Uid is not null)
+
+        // The same uid proves nothing, because a guest keeps it when another guest's backup is restored over it.
+        if (saved.Uid is not null && current.Conf.Uid is not null && saved.Uid != current.Conf.Uid)
         {
-            return saved.Uid == current.Conf.Uid;
+            return false;
         }
 
         var isSpare = SpareTags.Kept(current.Conf.Tags) is not null; // a restore has given it a new UUID

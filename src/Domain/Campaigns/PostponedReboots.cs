@@ -53,7 +53,7 @@ internal static class PostponedReboots
         return campaign.Go(Postpone(node, note), NodeStep.Back, $"{note} Its migration failed: {guest.Failure}.", now);
     }
 
-    /// <summary>Takes up a postponed node again. It may have been rebooted by hand meanwhile, so it is assessed anew.</summary>
+    /// <summary>Takes up a postponed node again. It may have been rebooted by hand meanwhile, so it is assessed again.</summary>
     public static CampaignState Resume(CampaignState campaign, NodeProgress node, DateTimeOffset now)
     {
         node = node with { WaitsForOthers = false, Note = null, Approved = false, SnapshotsRemoved = null, Anew = 0 };

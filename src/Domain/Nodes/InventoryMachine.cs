@@ -292,8 +292,8 @@ public static class InventoryMachine
     private static string? Problem(GuestSeen guest) =>
         guest.Cores is < 0 || guest.MemoryBytes is < 0 || guest.SwapBytes is < 0 || guest.Disks?.Any(disk => disk.SizeBytes is < 0) is true ? "a size is below zero"
         : guest.Disks?.Count > Inventory.MaxItems || guest.Networks?.Count > Inventory.MaxItems
-            || AnyLong(guest.Name, guest.OsType, guest.Lock, guest.Problem, guest.PrimaryAddress, guest.HaState, guest.Uid, guest.SmbiosUuid)
-            || IsLong(guest.Entrypoint) || IsLong(guest.Os) || AnyLong(guest.Addresses) || AnyLong(guest.Tags)
+            || AnyLong(guest.Name, guest.OsType, guest.Lock, guest.Problem, guest.PrimaryAddress, guest.HaState, guest.SmbiosUuid)
+            || IsLong(guest.Uid) || IsLong(guest.Entrypoint) || IsLong(guest.Os) || AnyLong(guest.Addresses) || AnyLong(guest.Tags)
             || guest.Disks?.Any(disk => AnyLong(disk.Key, disk.Volume, disk.Path)) is true
             || guest.Networks?.Any(network => AnyLong(network.Key, network.Mac, network.Bridge, network.Address)) is true ? "a text or a list is too long"
         : null;

@@ -170,14 +170,18 @@ public sealed class BackupRetentionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("01", true)]
-    [InlineData("02", false)]
-    public async Task A_verified_backup_is_reused_only_if_it_is_of_the_same_guest(string mac, bool isReused)
+    [InlineData("01", "", true)]
+    [InlineData("02", "", false)]
+    [InlineData("01", "own", true)]
+    [InlineData("01", "other", false)] // the new guest was given the old one's MAC address
+    [InlineData("02", "own", false)] // another guest's backup was restored over it
+    public async Task A_verified_backup_is_reused_only_if_it_is_of_the_same_guest(string mac, string uid, bool isReused)
     {
+        host.Vm($"meta: uid=own\n{Config}");
         var recent = host.Clock.GetUtcNow().AddHours(-1).ToUnixTimeSeconds();
         Put(recent, "nightly");
         host.Files.Write($"verified-{recent}", "ok");
-        host.Files.Write($"config-{recent}", $"\"net0: virtio=BC:24:11:00:00:{mac}\"");
+        host.Files.Write($"config-{recent}", $"\"net0: virtio=BC:24:11:00:00:{mac}\\nmeta: uid={uid}\"");
 
         Assert.Equal($"local:backup/{(isReused ? recent : 100)}", (await host.Save(Backup)).Backup?.Name);
     }
