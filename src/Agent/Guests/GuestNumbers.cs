@@ -48,12 +48,14 @@ internal sealed class GuestNumbers(PveNode node)
 
     private async Task<Vmid> Unused(string[] storages, bool fromTop)
     {
-        var (lower, upper) = Range(await node.Text("/etc/pve/datacenter.cfg"));
+        var nextId = ReadNextId(await node.Text("/etc/pve/datacenter.cfg"));
+        var (lower, upper) = Range(nextId);
         var taken = (await Volumes(storages)).Select(volume => volume.Owner).ToHashSet();
         taken.UnionWith(await WithBackups());
         taken.UnionWith(await NamedInFiles());
         taken.UnionWith(ClusterFiles.ParseVmList(await node.Text("/etc/pve/.vmlist")).Keys);
-        var used = ReadUsed(await node.Text("/etc/pve/virtual-guest/used-guest-ids"));
+        var mayReuse = SubKeys.Get(nextId, "unique") is "" or "0";
+        var used = mayReuse ? [] : ReadUsed(await node.Text("/etc/pve/virtual-guest/used-guest-ids"));
         for (var offset = 0; offset < upper - lower; offset++)
         {
             var vmid = new Vmid(fromTop ? upper - 1 - offset : lower + offset);
@@ -66,11 +68,15 @@ internal sealed class GuestNumbers(PveNode node)
         throw new StepException($"no guest number from {lower} to {upper - 1} is unused");
     }
 
-    private static (int Lower, int Upper) Range(string datacenter)
+    private static string ReadNextId(string datacenter)
     {
         const string Key = "next-id:";
         var line = Array.Find(datacenter.Split('\n'), candidate => candidate.StartsWith(Key, StringComparison.Ordinal));
-        var range = line?[Key.Length..].Trim() ?? string.Empty;
+        return line?[Key.Length..].Trim() ?? string.Empty;
+    }
+
+    private static (int Lower, int Upper) Range(string range)
+    {
         var lower = int.TryParse(SubKeys.Get(range, "lower"), CultureInfo.InvariantCulture, out var first) ? first : Vmid.Smallest;
         var upper = int.TryParse(SubKeys.Get(range, "upper"), CultureInfo.InvariantCulture, out var end) ? end : DefaultUpper;
         return (Math.Max(lower, Vmid.Smallest), Math.Clamp(upper, Vmid.Smallest, Vmid.Largest + 1));

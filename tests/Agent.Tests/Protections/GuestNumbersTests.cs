@@ -19,12 +19,22 @@ public sealed class GuestNumbersTests : IDisposable
     [InlineData("etc/pve/jobs.cfg", "vzdump: nightly\n\tvmid 100,999999,999998\n", 999_997)]
     [InlineData("etc/pve/vzdump.cron", "0 2 * * * root vzdump 999999 --quiet 1\n", 999_998)]
     [InlineData("etc/pve/replication.cfg", "local: 999999-0\n\ttarget pve2\n", 999_998)]
-    [InlineData("etc/pve/virtual-guest/used-guest-ids", "100\n999990-999998\n\n999999\n", 999_989)]
     [InlineData("etc/pve/ha/resources.cfg", "ct: 999999\n", 999_998)]
     [InlineData("etc/pve/user.cfg", "pool:web::999999::\nacl:1:/vms/999998:ann@pve:PVEVMUser:\n", 999_997)]
     public async Task A_copy_gets_the_highest_number_that_nothing_names(string file, string text, int number)
     {
         host.Files.Write(file, text);
+
+        Assert.Equal(number, (await new GuestNumbers(host.Node).Highest(["zfs"])).Value);
+    }
+
+    [Theory]
+    [InlineData("next-id: unique=1,enforce=1\n", 999_989)]
+    [InlineData("next-id: enforce=1\n", 999_999)] // or rehearsals would use up a small range
+    public async Task A_used_ID_is_skipped_if_the_datacenter_wants_unique_ones(string datacenter, int number)
+    {
+        host.Files.Write("etc/pve/datacenter.cfg", datacenter);
+        host.Files.Write("etc/pve/virtual-guest/used-guest-ids", "100\n999990-999998\n\n999999\n");
 
         Assert.Equal(number, (await new GuestNumbers(host.Node).Highest(["zfs"])).Value);
     }
