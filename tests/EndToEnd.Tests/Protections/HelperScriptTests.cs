@@ -86,13 +86,12 @@ public sealed class HelperScriptTests
 
     private async Task EndsWithoutAnUpdate()
     {
-        Assert.Matches("could not be downloaded.*404", $"{(await Ends("apply", "not-updated"))["failure"]!["message"]}");
+        Assert.Contains($"{Address} no longer exists", $"{(await Ends("apply", "not-updated"))["failure"]!["message"]}");
         (string Script, string Code, string Words)[] endings =
         [
             ("echo 'OS debian 12 does not match the recommended debian 13'", "not-updated", "another release"),
-            ("echo 'This script is currently disabled'", "not-updated", "disabled or withdrawn"),
-            ("if ! echo 'API rate limit exceeded'; then echo 2.0 >~/.my-wiki; fi", "not-updated", "no answer from the forge"),
-            ("echo 'No Wiki Installation Found!'; exit", "not-updated", "no installation"),
+            ("echo ' ✖️ This script is currently disabled'", "not-updated", "“This script is currently disabled”"),
+            ("echo ' ✖️ API rate limit exceeded'; exit 22", "application-failed", "try again in an hour"),
             ("read -rp 'Go on? ' answer", "application-needs-person", "asked a question"),
             ("exit 113", "application-needs-resources", "less memory"),
             ("exit 114", "application-disk-full", "80 %"),

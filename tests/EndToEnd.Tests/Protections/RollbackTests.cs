@@ -360,7 +360,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         var host = await lab.Server.Until(() => lab.Server.Get("/api/agents/pve2"), one => one["kernel"] is not null, "its report");
         var plan = await lab.Send(HttpMethod.Post, "clusters/lab/campaigns/plan", """{"mode":"apply","nodes":["pve2"]}""");
         Assert.Equal($"{host["kernel"]}", $"{plan["nodes"]![0]!["fallback_kernel"]}");
-        Assert.Contains("proxmox-ve=9.2.0", PatchingTests.Texts((await lab.Server.PatchToEnd("pve2", "apply"))["previous_versions"]));
+        Assert.Contains("proxmox-ve=9.3.0", PatchingTests.Texts((await lab.Server.PatchToEnd("pve2", "apply"))["previous_versions"]));
 
         await lab.Lab.Verb("reboot-as", "pve2", "old-kernel");
         var id = (await lab.Send(HttpMethod.Post, "reboots", """{"agent_id":"pve2","force":true}"""))["id"];
