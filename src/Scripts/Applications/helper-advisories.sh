@@ -57,7 +57,7 @@ read_advisories() {
                 at = entry[i]; text = field[at, "summary"] != "" ? field[at, "summary"] : field[at, "pr_title"]
                 if (text == "") exit 1
                 has_steps = steps[at] != ""
-                text = shorten(sentence(text), has_steps ? 200 : 600) (has_steps ? " Before updating:" shorten(steps[at], 400) : "")
+                text = shorten(sentence(text), has_steps ? 200 : 600) (has_steps ? " Before updating:" shorten(steps[at] "", 400) : "")
                 if (field[at, "pr_url"] != "") text = text " (" substr(field[at, "pr_url"], 1, 100) ")"
                 print (field[at, "action"] == "block" ? "block" : has_steps ? "steps" : "note"), field[at, "pr_number"], text, has_steps
             }
