@@ -46,7 +46,8 @@ public sealed class AddedSourceTests
         fleet.Agents[0].Host.Capabilities = [Capability.Protection, Capability.Applications];
         await fleet.ConnectHosts();
 
-        var listed = await fleet.Until(ItsLedger, ledger => ledger?.Applications is [_], "its first check");
+        var listed = await ItsLedger();
+        Assert.Single(listed!.Applications!);
         Assert.Equal(["app"], (await fleet.Machine("shop")).Guest!.Patches!.SourcesSeen);
         Assert.False(listed!.Applications![0].Held);
 
@@ -57,7 +58,8 @@ public sealed class AddedSourceTests
         Assert.Single(checks);
 
         await fleet.SetClockTo(fleet.Now.AddDays(1));
-        var again = await fleet.Until(ItsLedger, ledger => ledger!.Operation != listed.Operation, "the next day's check");
+        var again = await ItsLedger();
+        Assert.NotEqual(listed.Operation, again!.Operation);
         Assert.True(again!.Applications![0].Held);
         Assert.Equal(["app:shop/web"], checks[again.Operation.Value].Job.Exclusions);
         Assert.Equal(["shop app", "shop app"], checks.Values.Select(check => $"{check.Machine} {check.Job.Source}"));

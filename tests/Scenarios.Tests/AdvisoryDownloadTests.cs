@@ -125,7 +125,8 @@ public sealed class AdvisoryDownloadTests : IDisposable
         mirror.Files["/debian.json"] = Debian("1.0");
         UseMirror(fleet);
         advisories = fleet.Grains.GetGrain<IAdvisoriesGrain>(0);
-        await fleet.Until(advisories.Book, book => book.Feeds.Count is 1, "the download after the restart");
+        await fleet.Pass(TimeSpan.FromSeconds(61));
+        await Waiting.Until(advisories.Book, book => book.Feeds.Count is 1, "the download after the restart");
         never.SetResult();
 
         Task Asked(int times) => Waiting.Until(() => Task.FromResult(mirror.Requests.Count), count => count == times, $"request {times}");

@@ -22,6 +22,7 @@ public sealed class AlertTests
         await settings.PutRule("problems", new() { Severity = AlertLevel.Warning });
         await settings.PutLimits("default", new() { SecurityDays = 3 });
         await settings.PutRule("weekly", new() { Digest = "Monday 08:00", TimeZone = "Europe/Atlantis" });
+        await fleet.Pass(InProcessFleet.Step); // the digest's week begins with the next tick
         await fleet.AddCluster(1, [Guest("well"), .. Enumerable.Range(0, 50).Select(number => Guest($"full{number}"))]);
         fleet.Publish("openssl");
         fleet.AtWork = work => Task.FromResult(work.Name is "well");

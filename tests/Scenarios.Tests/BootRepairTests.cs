@@ -170,7 +170,8 @@ public sealed class BootRepairTests : IAsyncLifetime
         var reboot = OperationTarget.Of(node).Value!.Reboot(fleet.NewId(), null, 900, 0, "admin", fleet.Now);
         Assert.Null((await fleet.Grains.Queue(reboot)).Refusal);
         var check = new RebootProbes(reboot.Job.Id, node.Node.Name, "admin").IdAfter((await fleet.Machine("web")).Guest!.Vmid);
-        await fleet.Until(fleet.Grains.GetGrain<IOperationGrain>(check.Value).Get, task => task?.Status.IsFinal() is true, "the checks");
+        await fleet.Settle();
+        Assert.True((await fleet.Grains.GetGrain<IOperationGrain>(check.Value).Get())?.Status.IsFinal());
         await fleet.Pass(InProcessFleet.Step);
     }
 

@@ -30,6 +30,7 @@ public sealed class ComplianceTests(SharedPostgres postgres)
             var updated = recount.BeginDay(day);
             await fleet.Batch(PatchMode.DryRun);
             await fleet.Batch(PatchMode.Apply, guest => guest.Name == updated);
+            await fleet.SearchForAlerts(); // it records the day's machines
         }
 
         await fleet.Restart(offUntil: recount.First.AddDays(days));

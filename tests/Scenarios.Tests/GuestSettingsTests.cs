@@ -168,7 +168,7 @@ public sealed class GuestSettingsTests : IAsyncLifetime
         await fleet.Restart(whileOff: _ => fleet.Agents[0].Host.Guests = [shop, wiki]);
         await Tag([], alerts: 2);
         await Tag(["media"], alerts: 3);
-        await fleet.Until(() => Audit("join-group"), entries => entries.Length > 1, "the second entry");
+        Assert.True((await Audit("join-group")).Length > 1);
         await fleet.Restart();
         await fleet.Pass(TimeSpan.FromSeconds(5));
 

@@ -37,10 +37,12 @@ public sealed class HostKernelTests
         });
         await fleet.Batch(PatchMode.DryRun);
         await fleet.End(await fleet.Install("pve1"));
+        await fleet.ConnectHosts();
         fleet.Watches = true;
 
         // That needs no advisories, and they are still off.
-        var late = await fleet.Until(Report, report => report.Totals.Overdue is 1, "an overdue host");
+        var late = await Report();
+        Assert.Equal(1, late.Totals.Overdue);
         Assert.Equal("It runs the kernel 6.17.4-1-pve, which gets no more updates.", late.Machines[0].Reason);
         Assert.Null(late.Vulnerabilities);
         Assert.Empty(await cluster.ListHoles(new(), []));
@@ -49,7 +51,9 @@ public sealed class HostKernelTests
         await fleet.Grains.PutFeed(FeedName.Debian, fleet.Now, FeedEntry("linux", Cve, "6.1.150-1"));
         await fleet.Grains.PutExploited(fleet.Now, Cve);
 
-        var unknown = await fleet.Until(Search, found => found.Answers is [{ State: FindingState.NotCovered }], "the host's list");
+        await fleet.Settle();
+        var unknown = await Search();
+        Assert.True(unknown.Answers is [{ State: FindingState.NotCovered }]);
         var answer = Assert.Single(unknown.Answers);
         Assert.Equal((0, 2), (unknown.NotAffected, Assert.Single(answer.Machines).Containers));
         Assert.Contains("The kernel of Debian 12 has the fix from 6.1.150-1 on.", answer.Reason);
@@ -61,7 +65,8 @@ public sealed class HostKernelTests
 
         Assert.Equal(1, (await Report()).Totals.Overdue);
         await advisories.Accept(new("1", "NO-UPDATES-KERNEL-6.17", null, "The GPU needs it", fleet.Now.AddDays(1), "anna", fleet.Now));
-        await fleet.Until(Report, report => report.Totals.Overdue is 0, "the acceptance");
+        await fleet.Settle();
+        Assert.Equal(0, (await Report()).Totals.Overdue);
 
         void Finds(string name, PackageList list)
         {

@@ -72,7 +72,7 @@ public sealed class InstalledListTests : IAsyncLifetime
         }
 
         await fleet.Restart(offUntil: fleet.Now.AddDays(100), whileOff: data => Lose(data, IdOf(Old)));
-        await fleet.Until(() => Lists.Read([IdOf(New)]), found => found.Count is 0, "the list that no ledger names to go");
+        Assert.Empty(await Lists.Read([IdOf(New)]));
         Assert.Equal(2, (await Lists.Read([.. named.Select(IdOf)])).Count);
 
         sent.Clear();
@@ -107,7 +107,7 @@ public sealed class InstalledListTests : IAsyncLifetime
         Assert.Equal(IdOf(New), (await ListsOf("own")).KnownId());
         var option = new RollbackOption(new(RestorePoint.NameFor(undone.Id), fleet.Now), null, []);
         await Run(option.Prepare(fleet.NewId(), await fleet.Machine("own"), "admin", fleet.Now));
-        await fleet.Until(() => ListsOf("own"), known => known.ConfirmedAt is null, "the machine to hear of the rollback by hand");
+        Assert.Null((await ListsOf("own")).ConfirmedAt);
     }
 
     [Fact]
@@ -120,18 +120,21 @@ public sealed class InstalledListTests : IAsyncLifetime
         fleet.Agents[0].Instead = Script;
         await Check("web");
         await advisories.SetDownload(true);
-        Assert.Empty((await Waiting.Until(advisories.Status, status => !status.IsBusy, "the plan")).Feeds);
+        await fleet.Settle();
+        Assert.True(await advisories.Status() is { IsBusy: false, Feeds: [] });
         Assert.Empty(mirror.Requests);
 
         installed = Old.Replace("debian\t12\tbookworm", "ubuntu\t24.04\tnoble", StringComparison.Ordinal);
         await Check("web");
-        await fleet.Until(advisories.Status, status => status.Feeds is [{ Name: "ubuntu", Problem: not null }], "Ubuntu's download");
+        await fleet.Until(advisories.Status, status => status.Feeds is [{ Name: "ubuntu" }], "Ubuntu's download");
+        await Waiting.Until(advisories.Status, status => status.Feeds is [{ Problem: not null }], "the mirror's answer");
         Assert.Equal([404], mirror.AnswersTo("/osv.tar.xz"));
 
         installed = Old;
         await Check("web");
         await advisories.DownloadNow();
-        Assert.Empty((await Waiting.Until(advisories.Status, status => !status.IsBusy, "the next plan")).Feeds);
+        await fleet.Settle();
+        Assert.True(await advisories.Status() is { IsBusy: false, Feeds: [] });
     }
 
     [Fact]

@@ -120,13 +120,15 @@ public sealed class LargeFleetTests : IAsyncLifetime
             var host = fleet.Agents[0];
             host.Host.Says = report => report with { Guests = [.. report.Guests!.Select(one => one with { SmbiosUuid = null })] };
             await host.Connect();
-            await fleet.Until(cluster.Links, links => links.VmUuids.Count is 0, "the inventory");
+            await fleet.Settle();
+            Assert.Empty((await cluster.Links()).VmUuids);
         }
 
         async Task Sample(double cpu, GuestMetrics state)
         {
             await cluster.RecordMetrics(node, new(fleet.Now, 30) { CpuPercent = cpu, Guests = [state] });
-            await fleet.Until(() => cluster.Find(node.Value, []), found => found[0].Node.Metrics?.CpuPercent == cpu, "the sample");
+            await fleet.Settle();
+            Assert.Equal(cpu, (await cluster.Find(node.Value, []))[0].Node.Metrics?.CpuPercent);
         }
     }
 
@@ -239,16 +241,16 @@ public sealed class LargeFleetTests : IAsyncLifetime
         await fleet.SearchForAlerts();
 
         // The clock goes on during the first search. On a slow machine, many clusters are due again after it.
-        await fleet.PassWhenIdle(InProcessFleet.Step);
+        await fleet.Pass(InProcessFleet.Step);
         var agent = fleet.Agents[0];
         var began = fleet.Now;
         fleet.Reads.Calls.Clear();
 
         agent.Host.Says = report => report with { Storages = [new("tank", "zfspool", [], false, "available", 1, 100, "DEGRADED")] };
         await agent.Connect();
-        await fleet.PassWhenIdle(3 * InProcessFleet.Step);
+        await fleet.Pass(3 * InProcessFleet.Step);
         var alert = Assert.Single(await fleet.OpenAlerts("storage-health"));
-        await fleet.PassWhenIdle(3 * InProcessFleet.Step);
+        await fleet.Pass(3 * InProcessFleet.Step);
         var later = Assert.Single(await fleet.OpenAlerts("storage-health"));
 
         Assert.Equal(first, alert.Cluster);

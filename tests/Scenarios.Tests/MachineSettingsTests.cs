@@ -124,7 +124,7 @@ public sealed class MachineSettingsTests : IAsyncLifetime
     {
         var ledger = fleet.Grains.GetGrain<IGuestGrain>($"{before.Cluster}/{guest.Vmid}");
         await fleet.Batch(PatchMode.DryRun);
-        await fleet.Until(() => fleet.Machine("old"), machine => machine.Guest!.Patches is not null, "the cluster's copy of the ledger");
+        Assert.NotNull((await fleet.Machine("old")).Guest!.Patches);
 
         fleet.Agents[0].Host.Guests = [guest with { Type = GuestType.Qemu }];
         await fleet.ConnectHosts();

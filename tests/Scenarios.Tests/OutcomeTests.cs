@@ -188,7 +188,7 @@ public sealed class OutcomeTests : IAsyncLifetime
 
         outcome = "good";
         await Later(TimeSpan.FromDays(1));
-        await fleet.Until(() => fleet.Machine("db"), guest => FollowUpProbes.WatchOf(guest) is null, "the recovery");
+        Assert.Null(FollowUpProbes.WatchOf(await fleet.Machine("db")));
         await fleet.RunNow(test);
 
         Assert.True(hasShop);

@@ -79,7 +79,9 @@ public sealed class OwnerRollbackTests : IAsyncLifetime
         GuestTask[] rollbacks = [new(Host.Guests[0].Vmid, "vzrollback", "root@pam", fleet.Now)];
         Host.Says = report => report with { Host = report.Host! with { Rollbacks = rollbacks } };
         await fleet.Agents[0].Connect();
-        var shownAgain = await fleet.Until(ListOptions, options => options[0].Changes.Last != shown.Changes.Last, "the rollback");
+        await fleet.Settle();
+        var shownAgain = await ListOptions();
+        Assert.NotEqual(shown.Changes.Last, shownAgain[0].Changes.Last);
 
         Assert.Equal("already-undone", await Confirm(shown, shown.Changes.Last));
         Assert.Equal("already-undone", await Confirm(shown, lastChange: null));
@@ -174,7 +176,8 @@ public sealed class OwnerRollbackTests : IAsyncLifetime
         var snapshot = new RestorePoint(RestorePoint.NameFor(fleet.Done.Last(work => work.Installed.Count > 0).Job.Id), fleet.Now);
         Host.Guests = [Host.Guests[0] with { Snapshots = [snapshot] }];
         await fleet.Agents[0].Connect();
-        var shown = (await fleet.Until(ListOptions, options => options.Length is 1, "the snapshot"))[0];
+        await fleet.Settle();
+        var shown = Assert.Single(await ListOptions());
         Assert.Null(await Confirm(shown, shown.Changes.Last));
         return shown;
     }

@@ -37,7 +37,7 @@ public sealed class ReleaseUpgradeScenarioTests : IAsyncLifetime
     {
         // A plan leaves no trace on its machine.
         await fleet.Batch(PatchMode.DryRun);
-        var listed = await fleet.Until(() => fleet.Machine("mail"), mail => mail.Guest!.Patches is not null, "the cluster's copy");
+        var listed = await fleet.Machine("mail");
         var checkedBefore = listed.Guest!.Patches!.Operation;
         Assert.Equal("13", (await Do(Plan with { Work = WorkKind.ReleaseRehearsal })).Findings!.Release!.To);
         var guest = (await fleet.Machine("mail")).Guest!;

@@ -85,7 +85,8 @@ public sealed class RestartedGuestTests : IAsyncLifetime
         var web = OperationTarget.Of(await fleet.Machine("web")).Value!;
         Assert.Null((await fleet.Grains.Queue(web.Reboot(report.Id, null, 900, 0, "admin", fleet.Now))).Refusal);
 
-        var watch = await fleet.Until(async () => FollowUpProbes.WatchOf(await fleet.Machine("web")), found => found is not null, "a watch");
+        await fleet.Settle();
+        var watch = FollowUpProbes.WatchOf(await fleet.Machine("web"));
         Assert.Equal(TimeSpan.FromSeconds(900), watch!.LookAt - watch.Since);
     }
 
@@ -106,7 +107,8 @@ public sealed class RestartedGuestTests : IAsyncLifetime
         var node = OperationTarget.Of(await fleet.Machine("pve1")).Value!;
         await fleet.Grains.Queue(node.Reboot(report.Id, null, 900, 0, "admin", fleet.Now));
 
-        var holds = await fleet.Until(fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All, all => all.Count > 0, "the hold");
+        await fleet.Settle();
+        var holds = await fleet.Grains.GetGrain<IPackageExceptionsGrain>(0).All();
         Assert.Equal(("proxmox-kernel-7.0", true), (holds.Single().PackageNames.Single(), holds.Single().IsClusterWide));
         Assert.Contains(Detail, Assert.Single(await fleet.OpenAlerts("task-failed")).Text, StringComparison.Ordinal);
     }

@@ -142,9 +142,12 @@ public sealed class ScheduleTests : IAsyncLifetime
         Assert.Equal(2, fleet.Done.Count(work => work.Job is PatchHost { Plan: not null }));
     }
 
-    [Fact]
-    public async Task A_campaign_restarts_each_host_that_has_a_new_kernel_once()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("cluster-patch-orchestrator")] // a deactivating grain takes no call until its running ones have ended
+    public async Task A_campaign_restarts_each_host_that_has_a_new_kernel_once(string? deactivatedInEachTurn)
     {
+        fleet.Failing.DeactivatedCaller = deactivatedInEachTurn;
         await fleet.AddCluster(3);
         fleet.Publish("kernel");
         var order = new CampaignOrder(PatchMode.Apply, "admin") { Limits = new() { SettleSeconds = 0 } };
@@ -205,7 +208,7 @@ public sealed class ScheduleTests : IAsyncLifetime
             return release.Task;
         };
         var run = await fleet.RunNow(await fleet.Add(schedule), RunStatus.Running);
-        await fleet.Until(() => Task.FromResult(begun.Task.IsCompleted), hasBegun => hasBegun, "the first patch");
+        Assert.True(begun.Task.IsCompleted);
         var operation = await fleet.Grains.GetGrain<IOperationGrain>((await begun.Task).Id.Value).Get();
         Assert.Equal(OperationStatus.Running, operation?.Status);
         return (schedule, run.Window.Start);

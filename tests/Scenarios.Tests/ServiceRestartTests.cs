@@ -137,9 +137,11 @@ public sealed class ServiceRestartTests : IAsyncLifetime
         fleet.AtWork = _ => release.Task;
 
         var first = (await Ask("a", new PatchOrder(WorkKind.ServiceRestart, "admin"))).Value!.Id;
-        await fleet.Until(() => Get(first), operation => operation?.Status is OperationStatus.Running, "the first to begin");
+        await fleet.Settle();
+        Assert.Equal(OperationStatus.Running, (await Get(first))?.Status);
         var second = (await Ask("b", new PatchOrder(WorkKind.ServiceRestart, "admin"))).Value!.Id;
-        await fleet.Until(() => Get(second), operation => operation?.WaitingFor?.Contains("db") is true, "the second to wait");
+        await fleet.Settle();
+        Assert.Contains("db", (await Get(second))?.WaitingFor);
         release.SetResult(true);
 
         Assert.True(await fleet.End(second) is { Work: WorkKind.ServiceRestart, Mode: null, Status: OperationStatus.Succeeded });

@@ -59,7 +59,7 @@ public sealed class SourceTests : IAsyncLifetime
         };
         var schedule = await fleet.Add(With("nightly", SourceName.Packages, ComposeImages.Name));
         var run = await fleet.RunNow(schedule, RunStatus.Running);
-        await fleet.Until(() => Task.FromResult(begun.Count), count => count > 0, "the first task");
+        Assert.NotEmpty(begun);
         await fleet.Restart();
         release.SetResult(true);
 
@@ -98,7 +98,8 @@ public sealed class SourceTests : IAsyncLifetime
         await AddGuests([], Guest("allowed"), Guest("other"));
         var allowed = (await fleet.Machine("allowed")).Id;
         Assert.Null(await fleet.Grains.GetGrain<IGroupsGrain>(0).SetGuestSettings(allowed, new() { AllowCommands = true }));
-        await fleet.Until(() => fleet.Machine("allowed"), machine => machine.Access?.AllowsCommands is true, "the permission");
+        await fleet.Settle();
+        Assert.True((await fleet.Machine("allowed")).Access?.AllowsCommands);
         var schedule = await fleet.Add(
             With("nightly", SourceName.Packages, CommandApplications.Name) with { ApprovalLead = TimeSpan.FromHours(1) });
 
@@ -156,7 +157,7 @@ public sealed class SourceTests : IAsyncLifetime
         await fleet.RunNow(schedule);
         var before = await fleet.Machine("silent");
         await fleet.End((await fleet.Grains.Queue((await Prepare(before, check)).Value!)).Value!.Id);
-        await fleet.Until(() => fleet.Machine("silent"), machine => FacetOf(machine).State is not FacetState.Unknown, "its list");
+        Assert.NotEqual(FacetState.Unknown, FacetOf(await fleet.Machine("silent")).State);
 
         Assert.Null(await groups.SetGuestSettings("default", new() { AskRegistries = false }));
         Assert.Null(await groups.SetGuestSettings((await fleet.Machine("asks")).Id, new() { AskRegistries = true }));

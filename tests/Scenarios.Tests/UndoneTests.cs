@@ -151,7 +151,7 @@ public sealed class UndoneTests : IAsyncLifetime
         former.IsSilent = true;
         fleet.HostsReport = true;
         fleet.Watches = true;
-        await fleet.Restart(whileOff: Restore);
+        await fleet.Restart(offUntil: fleet.Now.AddMinutes(1), whileOff: Restore);
 
         Assert.Equal("paused", (await fleet.Grains.RunsOf(nightly).RunNow(InProcessFleet.Administrator)).Refusal?.Code);
         Assert.Contains("restored from its backup of 2027-02-02 12:00", (await fleet.OpenAlerts("server-restored"))[0].Text);

@@ -85,7 +85,7 @@ public sealed class UpdatePolicyTests : IAsyncLifetime
             """;
         fleet.OtherSources = (_, job) => Task.FromResult(new JobReport(job.Id, JobOutcome.Succeeded, null) { StandardOutput = document });
         await fleet.Batch(PatchMode.DryRun, guest => guest.Name is "web");
-        await fleet.Until(() => fleet.Machine("web"), web => web.Guest!.Patches is { Pending: 1, Security: null }, "the check's result");
+        Assert.True((await fleet.Machine("web")).Guest!.Patches is { Pending: 1, Security: null });
         fleet.OtherSources = (_, _) => null;
 
         var order = new PatchOrder(PatchMode.Apply, [], "admin") { IsNightly = true, SecurityOnly = true };

@@ -128,8 +128,8 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         failing = Dead;
         afterUpdate = new() { Before = Before, Failed = [new("tcp port 8080", "gone")], RolledBack = true, StillFailing = Dead };
         await fleet.End(await fleet.Install("web"));
-        var web =
-            await fleet.Until(() => fleet.Machine("web"), found => FollowUpProbes.WatchOf(found) is { IsUnhealthy: true }, "the mark");
+        var web = await fleet.Machine("web");
+        Assert.True(FollowUpProbes.WatchOf(web)?.IsUnhealthy);
         Assert.Equal(["web still-worse"], (await fleet.RunNow(await fleet.Add(fleet.Nightly()))).Ends());
 
         Assert.Null((await fleet.Grains.Accept(fleet.NewId(), web, web, "admin", fleet.Now)).Refusal);
@@ -149,7 +149,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         Assert.Equal((JobCode.ProbeFailed, true, true), (alert.Code, alert.IsOutage, alert.StillFails));
 
         // The next night would install the same packages successfully, because checks that already fail don't count.
-        await fleet.Until(() => fleet.Machine("web"), found => FollowUpProbes.WatchOf(found) is { IsUnhealthy: true }, "the mark");
+        Assert.True(FollowUpProbes.WatchOf(await fleet.Machine("web"))?.IsUnhealthy);
         Assert.Equal(["web still-worse"], (await fleet.RunNow(await fleet.Add(fleet.Nightly()))).Ends());
         fleet.Publish("libtls");
         afterUpdate = new() { Before = Before, Failed = Dead, InDoubt = true };
@@ -227,7 +227,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
         var order = new CampaignOrder(PatchMode.Apply, "admin") { Guests = GuestsFirst.All, Reboot = RebootPolicy.Never };
         var schedule = await fleet.Add(fleet.Nightly() with { Action = ScheduleAction.Campaign, Campaign = order });
         await fleet.RunNow(schedule, RunStatus.Running);
-        await fleet.Until(Watch, watch => watch is not null, "the update");
+        Assert.NotNull(await Watch());
         await fleet.Pass(TimeSpan.FromSeconds(10));
         Assert.Single(fleet.Done);
 
@@ -243,7 +243,7 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     {
         await Break();
         var host = fleet.Agents[0].Host;
-        var watch = await fleet.Until(Watch, known => known is not null, "the mark");
+        var watch = await Watch();
         var snapshot = new RestorePoint(RestorePoint.NameFor(watch!.Update), fleet.Now);
         host.Guests = [host.Guests[0] with { Status = GuestStatus.Stopped, Snapshots = [snapshot] }];
         await Later(TimeSpan.FromMinutes(1));
@@ -297,7 +297,6 @@ public sealed class UpdateWatchTests : IAsyncLifetime
     private async Task AddServer(MemberReport report)
     {
         var servers = fleet.Grains.Servers();
-        await Waiting.Until(servers.List, members => members.Count > 0, "the silo's first report");
         await servers.Report(report);
     }
 

@@ -45,7 +45,7 @@ public sealed class UpstreamReleasePollerTests
         await fleet.Until(forges.All, book => book.Entries.Count > 0, "the first question");
 
         // The clock stands while the forge answers.
-        await Answered().Within("the forge's answer");
+        await Waiting.Until(forges.All, book => book.Entries.Values.Any(entry => entry.Version is not null), "the forge's answer");
         await fleet.Pass(NextPass);
         await CheckAll();
 
@@ -53,14 +53,6 @@ public sealed class UpstreamReleasePollerTests
         Assert.Contains("NANNY_Forges__ScriptServers", told[true]!.WhyNoNewest, StringComparison.Ordinal);
         Assert.Equal(["/ct/shop.sh", "/repos/acme/shop/releases/latest"], forge.Requests.Select(request => request.Path));
         Assert.Empty(stranger.Requests);
-
-        async Task Answered()
-        {
-            while (!(await forges.All()).Entries.Values.Any(entry => entry.Version is not null))
-            {
-                await Task.Delay(10, TestContext.Current.CancellationToken);
-            }
-        }
 
         JobReport Run(PatchJob job)
         {

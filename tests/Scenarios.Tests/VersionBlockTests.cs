@@ -30,7 +30,7 @@ public sealed class VersionBlockTests
         await fleet.Grains.GetGrain<IGroupsGrain>(0).Protect(ProtectionScopes.Default, new() { Revert = true, BlockBadVersions = true });
 
         await fleet.RunNow(await fleet.Add(fleet.Nightly() with { When = "0 0 1 1 *" }));
-        await fleet.Until(() => Task.FromResult(FindCheck()), check => check is not null, "the check");
+        Assert.NotNull(FindCheck());
 
         Assert.Equal(["shop=2"], FindCheck()!.BlockedVersions);
 

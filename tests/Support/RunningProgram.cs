@@ -160,6 +160,7 @@ internal sealed class RunningProgram : IAsyncDisposable
 
     private void Take(string? line)
     {
+        Waiting.NoteProgress();
         if (line is null)
         {
             return;

@@ -1,6 +1,6 @@
 namespace NannyOrleans.Tests.Support;
 
-/// <summary>Waiting with an end, and with words for it when it comes.</summary>
+/// <summary>Waits for real programs. A wait fails when nothing has progressed for its limit, so a slow machine only makes it longer.</summary>
 internal static class Waiting
 {
     // In a long run, dozens of containers share two cores. Beside the played year, a test takes several times as long as alone.
@@ -13,6 +13,11 @@ internal static class Waiting
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(TestSize.Of(usual: 400, whenLong: 200));
 
+    private static long progressAt;
+
+    /// <summary>Extends all waits. A <c>RunningProgram</c> calls it for each line, because servers and agents log each step of their work.</summary>
+    public static void NoteProgress() => Volatile.Write(ref progressAt, Environment.TickCount64);
+
     public static async Task<T> Within<T>(this Task<T> task, string waitedFor)
     {
         await ((Task)task).Within(waitedFor);
@@ -21,20 +26,25 @@ internal static class Waiting
 
     public static async Task Within(this Task task, string waitedFor)
     {
-        try
+        var began = Environment.TickCount64;
+        while (!task.IsCompleted)
         {
-            await task.WaitAsync(Limit);
+            var left = GetTimeLeft(began, Limit);
+            if (left <= TimeSpan.Zero)
+            {
+                throw new TimeoutException(Describe(began, waitedFor));
+            }
+
+            await task.WaitAsync(left).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
-        catch (TimeoutException) when (!task.IsCompleted)
-        {
-            throw new TimeoutException($"Waited {Limit.TotalSeconds} s for {waitedFor}.");
-        }
+
+        await task;
     }
 
     /// <summary>For what has no event of its own, such as an answer of the server that changes: asks until it is the awaited one.</summary>
-    public static async Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor, TimeSpan? atMost = null)
+    public static async Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor, TimeSpan? limit = null)
     {
-        using var limit = new CancellationTokenSource(atMost ?? Limit);
+        var began = Environment.TickCount64;
         var pause = FirstPause;
         while (true)
         {
@@ -44,9 +54,9 @@ internal static class Waiting
                 return answer;
             }
 
-            if (limit.IsCancellationRequested)
+            if (GetTimeLeft(began, limit ?? Limit) <= TimeSpan.Zero)
             {
-                throw new TimeoutException($"Waited {(atMost ?? Limit).TotalSeconds} s for {waitedFor}. The last answer was:\n{answer}");
+                throw new TimeoutException($"{Describe(began, waitedFor)} The last answer was:\n{answer}");
             }
 
             await Task.Delay(pause, CancellationToken.None);
@@ -56,4 +66,19 @@ internal static class Waiting
             }
         }
     }
+
+    /// <summary>Returns how much longer a wait may take. A program that keeps logging without getting anywhere only extends it sevenfold.</summary>
+    public static TimeSpan GetTimeLeft(TimeSpan waited, TimeSpan sinceProgress, TimeSpan limit)
+    {
+        var silence = sinceProgress < waited ? sinceProgress : waited;
+        var untilTooSilent = limit - silence;
+        var untilTooLong = (7 * limit) - waited;
+        return untilTooSilent < untilTooLong ? untilTooSilent : untilTooLong;
+    }
+
+    private static TimeSpan GetTimeLeft(long began, TimeSpan limit) => GetTimeLeft(Since(began), Since(Volatile.Read(ref progressAt)), limit);
+
+    private static TimeSpan Since(long tickCount) => TimeSpan.FromMilliseconds(Environment.TickCount64 - tickCount);
+
+    private static string Describe(long began, string waitedFor) => $"Waited {Since(began).TotalSeconds:0} s for {waitedFor}.";
 }

@@ -72,7 +72,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
     public async Task Begin(CampaignState campaign, CampaignWork work, ClusterPicture picture, DateTimeOffset now)
     {
         // An ended one must not be queued again.
-        if (refused.ContainsKey(work.Job) || await IsAsked(work) || await HasConflict(WorkType.Campaign, work))
+        if (refused.ContainsKey(work.Job) || await IsAsked(work) || await HasConflict(WorkType.Campaign, campaign, work))
         {
             return;
         }
@@ -90,7 +90,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
             case NodeWork.RemoveSnapshots:
                 await RemoveSnapshots(campaign, work, picture, now);
                 break;
-            case NodeWork.Reboot or NodeWork.RestartCeph when await HasConflict(WorkType.Restart, work):
+            case NodeWork.Reboot or NodeWork.RestartCeph when await HasConflict(WorkType.Restart, campaign, work):
                 break; // a person restarts another host, which for some seconds still seems to be well
             case NodeWork.Reboot or NodeWork.RemoveKernel when campaign.Order!.RemoveKernel is not null:
                 await HoldAndRevertKernel(campaign, work, picture, now);
@@ -205,7 +205,7 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
         {
             var asked = approved with { Mode = PatchMode.DryRun, Plan = null, Campaign = null };
             var entry = await grains.PreparePatch(settings, id, target, asked, now);
-            Take(work, entry.IsRefused ? entry.Refusal : (await grains.Queue(entry.Value)).Refusal);
+            Take(work, entry.IsRefused ? entry.Refusal : (await grains.QueueAtNode(entry.Value)).Refusal);
             return null;
         }
 
@@ -379,6 +379,6 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
 
     private IOperationGrain Operation(CampaignWork work) => grains.GetGrain<IOperationGrain>(work.Job.Value);
 
-    private Task<bool> HasConflict(WorkType type, CampaignWork work) =>
-        grains.HasConflictInCluster(type, new(cluster, work.Via), work.Job, clock);
+    private Task<bool> HasConflict(WorkType type, CampaignState campaign, CampaignWork work) =>
+        grains.HasConflictInCluster(type, new(cluster, work.Via), work.Job, campaign, clock);
 }

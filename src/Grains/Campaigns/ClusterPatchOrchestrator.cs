@@ -50,6 +50,8 @@ internal sealed partial class ClusterPatchOrchestrator(
 
     private CampaignProbes Probes => field ??= new(Id, GrainFactory);
 
+    private Deactivation Deactivation => field ??= new(GrainContext);
+
     // Also for readers: a turn that hangs, or can't store, takes back nothing.
     private CampaignState Expired => HandOver.Expire(stored.State, lookedAt, clock.GetUtcNow());
 
@@ -182,8 +184,7 @@ internal sealed partial class ClusterPatchOrchestrator(
     {
         if (version == this.version && HasMore)
         {
-            await news.Task.WaitAsync(wait < CampaignPage.MaxWait ? wait : CampaignPage.MaxWait, clock)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await Deactivation.WaitFor(news.Task, wait < CampaignPage.MaxWait ? wait : CampaignPage.MaxWait, clock);
         }
 
         return new(stored.State, this.version);

@@ -1,6 +1,7 @@
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
 using NannyOrleans.Domain.Upgrades;
+using NannyOrleans.Grains.Campaigns;
 using NannyOrleans.Grains.Nodes;
 using NannyOrleans.Grains.Operations;
 using NannyOrleans.Protocol.Ids;
@@ -93,10 +94,11 @@ internal sealed class AgentUpgradesGrain([PersistentState("upgrades")] IPersiste
         return stored.State.IsCleared;
     }
 
-    private Task<bool> HasConflict()
+    private async Task<bool> HasConflict()
     {
         var first = stored.State.Waiting[0].Operation;
-        return GrainFactory.HasConflictInCluster(WorkType.AgentUpgrade, new(first.Cluster, first.Node), first.Id, clock);
+        var campaign = await GrainFactory.GetGrain<IClusterPatchOrchestrator>(first.Cluster.Value).Get();
+        return await GrainFactory.HasConflictInCluster(WorkType.AgentUpgrade, new(first.Cluster, first.Node), first.Id, campaign, clock);
     }
 
     private async Task DropEnded()

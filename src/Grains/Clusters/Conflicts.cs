@@ -22,17 +22,19 @@ public static class Conflicts
     /// <param name="asked">The work.</param>
     /// <param name="host">The host that it is for.</param>
     /// <param name="id">Its operation.</param>
+    /// <param name="campaign">The cluster's rolling update.</param>
     /// <param name="clock">The server's clock.</param>
-    public static async Task<bool> HasConflictInCluster(this IGrainFactory grains, WorkType asked, NodeKey host, JobId id, TimeProvider clock)
+    public static async Task<bool> HasConflictInCluster(
+        this IGrainFactory grains, WorkType asked, NodeKey host, JobId id, CampaignState campaign, TimeProvider clock)
     {
         var cluster = host.Cluster.Value;
         foreach (var conflict in WorkConflicts.Of(asked, ConflictScope.Cluster))
         {
             var isPresent = conflict.Present switch
             {
-                WorkType.Campaign => await grains.GetGrain<IClusterPatchOrchestrator>(cluster).Get() is { Id: not null, IsOver: false },
+                WorkType.Campaign => campaign.Id is not null && !campaign.IsOver,
                 WorkType.AgentUpgrade => await grains.GetGrain<IAgentUpgradesGrain>(cluster).IsUnderWay(),
-                WorkType.Restart => (await grains.LookForOtherReboots(host, id, clock)).Verdict is not GateVerdict.Pass,
+                WorkType.Restart => (await grains.LookForOtherReboots(host, id, campaign, clock)).Verdict is not GateVerdict.Pass,
                 _ => throw new NotSupportedException($"Nothing looks for {conflict.Present} in a cluster."),
             };
             if (isPresent)

@@ -80,6 +80,13 @@ public static class NodeReboots
     public static async Task<GateResult> LookForOtherReboots(this IGrainFactory grains, NodeKey host, JobId restart, TimeProvider clock)
     {
         var campaign = await grains.GetGrain<IClusterPatchOrchestrator>(host.Cluster.Value).Get();
+        return await grains.LookForOtherReboots(host, restart, campaign, clock);
+    }
+
+    /// <summary>The same for a caller that has the cluster's rolling update.</summary>
+    internal static async Task<GateResult> LookForOtherReboots(
+        this IGrainFactory grains, NodeKey host, JobId restart, CampaignState campaign, TimeProvider clock)
+    {
         if (RebootGates.DaemonRestarts(campaign, restart) is { } daemons)
         {
             return daemons;

@@ -22,7 +22,7 @@ internal sealed class RebootDependencies(IGrainFactory grains, TimeProvider cloc
     private FleetDuties fleet = new([], []);
     private ClusterId own;
     private JobId? asker;
-    private bool isCampaign;
+    private CampaignState? askingCampaign;
 
     /// <summary>Whether new reports are waited for. Otherwise they are only asked for, and a later look finds them.</summary>
     public bool AwaitsReports { get; init; }
@@ -44,7 +44,7 @@ internal sealed class RebootDependencies(IGrainFactory grains, TimeProvider cloc
     public Task<IReadOnlyList<GateResult>> Before(ClusterId cluster, CampaignState campaign, ClusterPicture picture)
     {
         asker = campaign.Id;
-        isCampaign = true;
+        askingCampaign = campaign;
         return Look(new(cluster, campaign.Current!.Node), vmid: null, DutyGates.Leaving(campaign, picture, clock.GetUtcNow()));
     }
 
@@ -108,7 +108,7 @@ internal sealed class RebootDependencies(IGrainFactory grains, TimeProvider cloc
         var picture = await Picture(cluster, _ => true);
         var restart = await FirstReboot(cluster, other => Task.FromResult(other.Vmid is null));
         var campaign = await CampaignOf(cluster);
-        var isInTheWay = campaign.Id != asker && DutyGates.IsInTheWay(campaign, isCampaign);
+        var isInTheWay = campaign.Id != asker && DutyGates.IsInTheWay(campaign, askingCampaign is not null);
         var gate = DutyGates.IsVoteSpare(duty.Name, new(picture, restart, isInTheWay ? campaign : null), together, clock.GetUtcNow());
         return Sees(cluster) ? gate : DutyGates.WithoutCluster(gate, duty.Name);
     }
@@ -210,5 +210,13 @@ internal sealed class RebootDependencies(IGrainFactory grains, TimeProvider cloc
         return RebootGates.Fresh(picture);
     }
 
-    private Task<CampaignState> CampaignOf(ClusterId cluster) => grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value).Get();
+    private async Task<CampaignState> CampaignOf(ClusterId cluster)
+    {
+        if (askingCampaign is not null && cluster == own)
+        {
+            return askingCampaign;
+        }
+
+        return await grains.GetGrain<IClusterPatchOrchestrator>(cluster.Value).Get();
+    }
 }

@@ -148,8 +148,7 @@ internal sealed class FleetPartGrain(ShownClusters shownClusters, TimeProvider c
 
         var silos = (await LayoutOf(part.Layout)).Layout.Silos;
         var (known, byAgent) = allVms;
-        var news = await Task.WhenAll(silos.Select(silo =>
-            FleetParts.Ask(GrainFactory, silo, grain => grain.LinkedSince(part, known.GetValueOrDefault(silo)?.Revision))));
+        var news = await Task.WhenAll(silos.Select(silo => ReadLinked(silo, part, known.GetValueOrDefault(silo)?.Revision)));
         if (byAgent is null || known.Count != silos.Count || news.Any(vms => vms is not null))
         {
             var bySilo = silos.Zip(news).ToDictionary(answer => answer.First, answer => answer.Second ?? known[answer.First]);
@@ -158,6 +157,16 @@ internal sealed class FleetPartGrain(ShownClusters shownClusters, TimeProvider c
         }
 
         return byAgent;
+    }
+
+    private Task<VmList?> ReadLinked(string silo, ClusterList part, string? revision)
+    {
+        if (silo == this.GetPrimaryKeyString())
+        {
+            return LinkedSince(part, revision); // as a grain call, it would hang while this activation ends
+        }
+
+        return FleetParts.Ask(GrainFactory, silo, grain => grain.LinkedSince(part, revision));
     }
 
     private async Task<ShownCluster[]> ReadWithoutMachines(ClusterList part) =>

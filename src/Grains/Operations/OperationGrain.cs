@@ -24,6 +24,7 @@ internal sealed class OperationGrain(
     private Task? loading;
     private OperationRecord? known;
     private TaskCompletionSource news = NewNews();
+    private Deactivation? deactivation;
 
     public async Task Open(OperationRecord operation)
     {
@@ -132,6 +133,7 @@ internal sealed class OperationGrain(
 
     public async Task<OutputPage?> ReadOutput(OutputPosition from, OperationStatus? seen, TimeSpan wait)
     {
+        deactivation ??= new(GrainContext);
         await Load();
         var until = clock.GetUtcNow() + (wait < OutputPage.MaxWait ? wait : OutputPage.MaxWait);
         while (known is { } operation)
@@ -143,12 +145,12 @@ internal sealed class OperationGrain(
             }
 
             var (pieces, left) = (live.After(from), until - clock.GetUtcNow());
-            if (pieces.Count > 0 || operation.Status != seen || left <= TimeSpan.Zero)
+            if (pieces.Count > 0 || operation.Status != seen || left <= TimeSpan.Zero || deactivation.HasBegun)
             {
                 return new(operation, pieces);
             }
 
-            await next.WaitAsync(left, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await deactivation.WaitFor(next, left, clock);
         }
 
         return null;

@@ -25,8 +25,11 @@ namespace NannyOrleans.Scenarios.Tests.Support;
 /// <summary>What an administrator asks of a fleet, by the grain calls that the API makes for it.</summary>
 internal static class Orders
 {
-    public static async Task Add(this InProcessFleet fleet, Group group) =>
+    public static async Task Add(this InProcessFleet fleet, Group group)
+    {
         Assert.Null(await fleet.Grains.GetGrain<IGroupsGrain>(0).Put(group));
+        await fleet.Settle();
+    }
 
     /// <summary>A schedule that installs updates on all guests each midnight, unless it is changed before it is added.</summary>
     public static Schedule Nightly(this InProcessFleet fleet, string name = "nightly") => new()
@@ -46,6 +49,7 @@ internal static class Orders
     {
         Assert.Null(await fleet.Grains.Book().Put(schedule));
         await fleet.Grains.RunsOf(schedule).Tick(InProcessFleet.Administrator);
+        await fleet.Settle();
         return schedule;
     }
 
@@ -83,6 +87,7 @@ internal static class Orders
         var batch = new BatchState { Id = id, Order = order, CreatedAt = fleet.Now, Targets = [.. targets] };
         Assert.NotEmpty(batch.Targets);
         await fleet.Grains.GetGrain<IBatchGrain>(id.Value).Start(batch);
+        await fleet.Settle();
         return id;
     }
 
@@ -105,7 +110,9 @@ internal static class Orders
         var machine = await fleet.Machine(name);
         var entry = await fleet.Grains.PreparePatch(settings, fleet.NewId(), machine, order, fleet.Now);
         var dependencies = fleet.Services.GetRequiredService<DependencyCache>();
-        return (await fleet.Grains.QueueInTurn(entry.Value!, order, machine, dependencies)).Value!.Id;
+        var queued = await fleet.Grains.QueueInTurn(entry.Value!, order, machine, dependencies);
+        await fleet.Settle();
+        return queued.Value!.Id;
     }
 
     /// <summary>Waits for the end of an operation.</summary>
@@ -126,6 +133,7 @@ internal static class Orders
             CreatedAt = fleet.Now,
         });
         Assert.Null(added.Refusal);
+        await fleet.Settle();
     }
 
     /// <summary>Switches the search for alerts on, and waits until it has seen all clusters as they are now.</summary>

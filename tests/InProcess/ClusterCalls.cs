@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using NannyOrleans.Grains.Clusters;
 
-namespace NannyOrleans.Scenarios.Tests.Support;
+namespace NannyOrleans.Tests.InProcess;
 
 /// <summary>Notes which clusters and machines are read.</summary>
 internal sealed class ClusterCalls : IIncomingGrainCallFilter

@@ -1,4 +1,4 @@
-namespace NannyOrleans.Scenarios.Tests.Support;
+namespace NannyOrleans.Tests.InProcess;
 
 /// <summary>Runs an action once, when the next call of a grain method arrives and before the grain sees it.</summary>
 internal sealed class CallInterruption : IIncomingGrainCallFilter

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
 
-namespace NannyOrleans.Scenarios.Tests.Support;
+namespace NannyOrleans.Tests.InProcess;
 
 /// <summary>A clock that moves only when a test moves it, and that nobody can wait for in a loop.</summary>
 /// <remarks>

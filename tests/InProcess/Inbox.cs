@@ -3,7 +3,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Notifications;
 using NannyOrleans.Grains.Alerts;
 
-namespace NannyOrleans.Scenarios.Tests.Support;
+namespace NannyOrleans.Tests.InProcess;
 
 /// <summary>Stands for all notification targets, and keeps what they got.</summary>
 internal sealed class Inbox : IMessageSender

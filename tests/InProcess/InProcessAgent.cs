@@ -10,7 +10,7 @@ using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using NannyOrleans.Protocol.Protections;
 
-namespace NannyOrleans.Scenarios.Tests.Support;
+namespace NannyOrleans.Tests.InProcess;
 
 /// <summary>The agent of a played host together with its hub: it calls the grains that the hub calls.</summary>
 internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHost host) : IAgentSession
@@ -20,6 +20,7 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
     // The server sends a job again if a renewal overtakes its acknowledgement. Like a real agent, this one runs it only once.
     private readonly ConcurrentDictionary<JobId, Lazy<Task<JobReport>>> journal = [];
     private DateTimeOffset? askedAt;
+    private Discover? unanswered;
     private SessionTicket ticket = null!;
     private IAgentSession reference = null!;
 
@@ -100,8 +101,11 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
     public Task Discover(Discover ask)
     {
         OnDiscover?.Invoke(ask);
-        askedAt = EchoesRequests ? ask.AskedAt : null;
-        fleet.Start(ReportInventory).Ignore();
+        if (Interlocked.Exchange(ref unanswered, ask) is null)
+        {
+            fleet.Start(AnswerDiscover).Ignore();
+        }
+
         return Task.CompletedTask;
     }
 
@@ -109,12 +113,21 @@ internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHo
 
     public Task ReportSettling(Job job) => Report(new(job.Id, JobOutcome.Running, null) { IsSettling = true });
 
-    // The work itself does not count as activity: it may take hours of the fleet's clock.
     private async Task Answer(Job job)
     {
         await fleet.Start(() => Report(new(job.Id, JobOutcome.Running, null)));
         var end = await journal.GetOrAdd(job.Id, _ => new(() => Instead?.Invoke(job) ?? host.Do(job))).Value;
         await fleet.Start(() => Report(end));
+    }
+
+    // As with a real agent, an inventory takes time and answers all requests so far. The server asks again and again until it has one that
+    // is later than the event that it wants to know about.
+    private async Task AnswerDiscover()
+    {
+        await fleet.NextStep();
+        var ask = Interlocked.Exchange(ref unanswered, null)!;
+        askedAt = EchoesRequests ? ask.AskedAt : null;
+        await ReportInventory();
     }
 
     private async Task ReportInventory()

@@ -16,13 +16,13 @@ using NannyOrleans.Silo.Storage;
 using Orleans.Serialization.TypeSystem;
 using Orleans.Storage;
 
-namespace NannyOrleans.Scenarios.Tests.Support;
+namespace NannyOrleans.Tests.InProcess;
 
 /// <summary>
-/// The product's silo in this process, with played hosts and a clock that moves only while a test waits. It ticks schedules,
-/// alerts and deliveries as an API process does.
+/// The product's silo in this process, with played hosts and a clock that only moves when the silo has settled. Every action settles
+/// before it returns. The fleet ticks schedules, alerts and deliveries as an API process does.
 /// </summary>
-internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
+internal class InProcessFleet : PlayedFleet, IAsyncDisposable
 {
     /// <summary>A Tuesday.</summary>
     public static readonly DateTimeOffset Noon = new(2027, 2, 2, 12, 0, 0, TimeSpan.Zero);
@@ -31,6 +31,10 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
     public static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
 
     public static readonly Rights Administrator = new([new(Role.Administrator)]);
+
+    /// <summary>Settings with which switching downloads on reaches no publisher.</summary>
+    protected static readonly string[] NoFeeds =
+        ["Advisories:DebianUrl=", "Advisories:UbuntuUrl=", "Advisories:AlpineUrl=", "Advisories:ExploitedUrl="];
 
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(20);
     private static readonly TimeSpan RenewEvery = TimeSpan.FromSeconds(20);
@@ -47,17 +51,23 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
     private static TypeConverter? typeNames;
 
     private readonly DataDirectory data = new();
-    private readonly SteppedClock clock = new(Noon);
+    private readonly SteppedClock clock;
     private readonly List<InProcessAgent> agents = [];
     private readonly ConcurrentQueue<Exception> failures = [];
     private readonly CallInterruption interruption = new();
-    private Activity activity = new();
+    private OpenCalls calls = new();
     private string postgres = "";
     private string? guestJobsAtOnce;
-    private string updateChecks = "";
+    private string updateChecks = "off";
     private IHost silo = null!;
     private Task ticking = Task.CompletedTask;
-    private DateTimeOffset renewedAt = Noon;
+    private DateTimeOffset renewedAt;
+
+    protected InProcessFleet(DateTimeOffset start)
+    {
+        clock = new(start);
+        renewedAt = start;
+    }
 
     public override DateTimeOffset Now => clock.GetUtcNow();
 
@@ -68,6 +78,8 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
     public FailingCalls Failing { get; } = new();
 
     public ClusterCalls Reads { get; } = new();
+
+    public string DataPath => data.Path;
 
     public IServiceProvider Services => silo.Services;
 
@@ -83,7 +95,7 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
     /// <summary>Starts it on SQLite, or on this PostgreSQL database.</summary>
     public static async Task<InProcessFleet> Start(string postgres = "", string updateChecks = "off", string? guestJobsAtOnce = null)
     {
-        var fleet = new InProcessFleet { postgres = postgres, updateChecks = updateChecks, guestJobsAtOnce = guestJobsAtOnce };
+        var fleet = new InProcessFleet(Noon) { postgres = postgres, updateChecks = updateChecks, guestJobsAtOnce = guestJobsAtOnce };
         await fleet.StartSilo();
         return fleet;
     }
@@ -112,33 +124,51 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
 
     public JobId NewId() => JobId.Parse(Ulid.NewUlid(Now).ToString());
 
+    /// <summary>Waits until all work has ended, or waits for the clock or the test. The clock stands meanwhile.</summary>
+    public Task Settle() => WithinLimit(IdlePool.Next());
+
     /// <summary>Lets time pass, second by second, until the answer is the awaited one.</summary>
     public async Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor)
     {
         var deadline = Now + LongestWait;
+        await Settle();
         while (true)
         {
             var answer = await ask().Within(waitedFor);
+            await Settle();
             if (isThere(answer))
             {
                 return answer;
             }
 
-            Assert.True(Now < deadline, $"Waited {LongestWait} of the fleet's time for {waitedFor}. {failures.LastOrDefault()}");
+            FailIfLate(deadline, $"{waitedFor}. The last answer was:\n{answer}");
             await TakeStep();
         }
     }
 
-    /// <summary>Runs work that waits for the clock outside a grain, as a request does.</summary>
-    /// <remarks>
-    /// Between its calls the silo looks idle, and <see cref="Until"/> would use up its time limits in milliseconds. So the work counts as
-    /// a call, and the clock moves no faster than a real one.
-    /// </remarks>
+    /// <summary>Waits for work that may need time. The clock only moves while neither the server nor the test can do anything else.</summary>
+    public async Task Await(Task work, string waitedFor)
+    {
+        var deadline = Now + LongestWait;
+        await Settle();
+        while (!work.IsCompleted)
+        {
+            await WithinLimit(IdlePool.NextStandstill());
+            if (!work.IsCompleted)
+            {
+                FailIfLate(deadline, waitedFor);
+                await TakeStep();
+            }
+        }
+
+        await work;
+    }
+
+    /// <summary>The same for work that takes the clock as a parameter.</summary>
     public async Task<T> Await<T>(Func<TimeProvider, Task<T>> work)
     {
         var result = work(clock);
-        var counted = activity.Count(() => result);
-        await Until(() => Task.FromResult(counted.IsCompleted), isDone => isDone, "the answer");
+        await Await(result, "the answer");
         return await result;
     }
 
@@ -146,30 +176,17 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
     public async Task Pass(TimeSpan time)
     {
         var end = Now + time;
+        await Settle();
         while (Now < end)
         {
             await TakeStep();
         }
-    }
-
-    /// <summary>Lets time pass, but stops the clock until each second's work is done. No call may wait for the clock meanwhile.</summary>
-    public async Task PassWhenIdle(TimeSpan time)
-    {
-        var end = Now + time;
-        await AwaitIdle();
-        while (Now < end)
-        {
-            await TakeStep();
-            await AwaitIdle();
-        }
-
-        Task AwaitIdle() => Waiting.Until(activity.StaysQuiet, isQuiet => isQuiet && ticking.IsCompleted, "the silo to be idle");
     }
 
     /// <summary>Jumps to a later time, at which all hosts report.</summary>
     public async Task SetClockTo(DateTimeOffset time)
     {
-        await activity.Idle();
+        await Settle();
         clock.AdjustTime(time);
         await ConnectHosts();
     }
@@ -185,6 +202,7 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
     public async Task Restart(DateTimeOffset? offUntil = null, Action<string>? whileOff = null)
     {
         await StopSilo();
+        clock.AdjustTime(offUntil ?? Now);
         if (whileOff is not null)
         {
             // A connection that is kept for the next silo would go on with the files of this one.
@@ -197,17 +215,24 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
             whileOff(data.Path);
         }
 
-        clock.AdjustTime(offUntil ?? Now);
         await StartSilo();
         await ConnectHosts();
     }
 
-    public Task ConnectHosts() => Task.WhenAll(agents.Where(agent => HostsReport && !agent.IsSilent).Select(agent => agent.Connect()));
+    public async Task ConnectHosts()
+    {
+        await Settle();
+        await Task.WhenAll(agents.Where(agent => HostsReport && !agent.IsSilent).Select(agent => agent.Connect()));
+        await Settle();
+    }
 
-    /// <summary>Runs work beside the test; the clock waits for it. A call that a restart cuts off fails, and is made again later.</summary>
+    /// <summary>Completes when the clock next moves.</summary>
+    public Task NextStep() => Task.Delay(TimeSpan.FromMilliseconds(1), clock);
+
+    /// <summary>Runs work beside the test. A call that a restart cuts off fails, and is made again later.</summary>
     public async Task Start(Func<Task> work)
     {
-        if (await Record.ExceptionAsync(() => activity.Count(work)) is { } failure)
+        if (await Record.ExceptionAsync(work) is { } failure)
         {
             failures.Enqueue(failure);
         }
@@ -219,32 +244,29 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
         data.Dispose();
     }
 
-    private async Task Add(InProcessAgent agent)
+    protected async Task StartSilo()
     {
-        agents.Add(agent);
-        await agent.Enrol();
-        await agent.Connect();
+        // A call that began while the last silo stopped may never end. It must not count as work of this one.
+        calls = new();
+        ticking = Task.CompletedTask;
+
+        silo = BuildHost(new() { DataDirectory = data.Path, Postgres = postgres, Port = 0, UpdateChecks = updateChecks }, ReplaceServices);
+        await silo.StartAsync().Within("the silo's start");
+        Grains = silo.Services.GetRequiredService<IGrainFactory>();
+        await Settle();
     }
 
-    private async Task TakeStep()
+    protected virtual IHost BuildHost(SiloOptions options, Action<IHostApplicationBuilder> configure)
     {
-        clock.Advance(Step);
-        if (ticking.IsCompleted)
-        {
-            ticking = Start(Tick);
-        }
-
-        await activity.Idle();
+        var builder = Host.CreateEmptyApplicationBuilder(new() { Args = NoFeeds });
+        builder.Configuration["Silo:GuestJobsAtOnce"] = guestJobsAtOnce;
+        builder.AddSilo(options, withGateway: false);
+        configure(builder);
+        return builder.Build();
     }
 
-    private async Task Tick()
+    protected virtual async Task TickAsApi()
     {
-        if (HostsReport && Now - renewedAt >= RenewEvery)
-        {
-            renewedAt = Now;
-            await Task.WhenAll(agents.Where(agent => !agent.IsSilent).Select(agent => agent.Renew()));
-        }
-
         var schedules = (await Grains.Book().Get()).Schedules;
         await Task.WhenAll(schedules.Select(schedule => Grains.RunsOf(schedule).Tick(Administrator)));
         if (Watches)
@@ -256,13 +278,60 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
         }
     }
 
-    private async Task StartSilo()
+    private async Task Add(InProcessAgent agent)
     {
-        // A call that began while the last silo stopped may never end. It must not count as work of this one.
-        activity = new();
-        ticking = Task.CompletedTask;
+        agents.Add(agent);
+        await agent.Enrol();
+        await agent.Connect();
+        await Settle();
+    }
 
-        var builder = Host.CreateEmptyApplicationBuilder(new());
+    private async Task WithinLimit(Task idle)
+    {
+        try
+        {
+            await idle.WaitAsync(Waiting.Limit);
+        }
+        catch (TimeoutException)
+        {
+            Assert.Fail(
+                $"The server did not settle within {Waiting.Limit.TotalSeconds} s: {IdlePool.Describe()}. {calls}\n"
+                + $"The latest calls were {calls.ListLatest()}.");
+        }
+    }
+
+    private void FailIfLate(DateTimeOffset deadline, string waitedFor)
+    {
+        if (Now >= deadline)
+        {
+            throw new TimeoutException($"Waited {LongestWait} of the fleet's time for {waitedFor}\n{calls}\n{failures.LastOrDefault()}");
+        }
+    }
+
+    private async Task TakeStep()
+    {
+        clock.Advance(Step);
+        await Settle();
+        if (ticking.IsCompleted)
+        {
+            ticking = Start(Tick);
+            await Settle();
+        }
+    }
+
+    private async Task Tick()
+    {
+        if (HostsReport && Now - renewedAt >= RenewEvery)
+        {
+            renewedAt = Now;
+            await Task.WhenAll(agents.Where(agent => !agent.IsSilent).Select(agent => agent.Renew()));
+        }
+
+        await TickAsApi();
+    }
+
+    private void ReplaceServices(IHostApplicationBuilder builder)
+    {
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton<TimeProvider>(clock);
         foreach (var area in OnTheRealClock)
@@ -270,40 +339,39 @@ internal sealed class InProcessFleet : PlayedFleet, IAsyncDisposable
             builder.Services.AddKeyedSingleton(area, TimeProvider.System);
         }
 
-        foreach (var feed in (string[])["Debian", "Ubuntu", "Alpine", "Exploited"])
-        {
-            builder.Configuration[$"Advisories:{feed}Url"] = ""; // whoever switches downloads on reaches no publisher
-        }
-
-        builder.Configuration["Silo:GuestJobsAtOnce"] = guestJobsAtOnce;
-        builder.AddSilo(
-            new() { DataDirectory = data.Path, Postgres = postgres, Port = 0, UpdateChecks = updateChecks }, withGateway: false);
         builder.Services.AddSingleton(services =>
             serializer ??= ActivatorUtilities.CreateInstance<SystemTextJsonGrainStorageSerializer>(services));
         builder.Services.AddSingleton(services => typeNames ??= ActivatorUtilities.CreateInstance<TypeConverter>(services));
         builder.Services.AddSingleton<IMessageSender>(Inbox);
-        builder.Services.AddSingleton<IIncomingGrainCallFilter>(activity);
+        builder.Services.AddSingleton<IIncomingGrainCallFilter>(calls);
         builder.Services.AddSingleton<IIncomingGrainCallFilter>(Failing);
         builder.Services.AddSingleton<IIncomingGrainCallFilter>(Reads);
         builder.Services.AddSingleton<IIncomingGrainCallFilter>(interruption);
-        builder.Services.AddSingleton<IOutgoingGrainCallFilter>(activity);
-        silo = builder.Build();
-        await silo.StartAsync().Within("the silo's start");
-        Grains = silo.Services.GetRequiredService<IGrainFactory>();
+        builder.Services.AddSingleton<IOutgoingGrainCallFilter>(calls);
+        builder.Services.AddSingleton<IOutgoingGrainCallFilter>(Failing);
     }
 
     private async Task StopSilo()
     {
-        // A silo that is stopped in the middle of calls can take all the 30 seconds that it has for stopping.
-        var deadline = Now + LongestWait;
-        while (!await activity.StaysQuiet())
+        try
         {
-            Assert.True(Now < deadline, "The silo's calls do not end.");
-            clock.Advance(Step);
-            await activity.Idle();
+            // A silo that is stopped in the middle of calls can take all the 30 seconds that it has for stopping.
+            var deadline = Now + LongestWait;
+            await Settle();
+            while (!calls.IsEmpty)
+            {
+                FailIfLate(deadline, "the silo's calls to end");
+                clock.Advance(Step);
+                await Settle();
+            }
+        }
+        finally
+        {
+            // Also after a failure, or no later test could settle.
+            await silo.StopAsync().Within("the silo's end");
+            silo.Dispose();
         }
 
-        await silo.StopAsync().Within("the silo's end");
-        silo.Dispose();
+        Assert.True(calls.SelfCall is null, $"{calls.SelfCall} was called by its own grain, which hangs if that grain is deactivating.");
     }
 }
