@@ -315,7 +315,7 @@ run_tests() {
     fi
     # The program itself: what `dotnet test` does around it costs as much as a small project's tests.
     # In a session of its own, which is what Linux gives a share of the processor to.
-    env --default-signal=INT,QUIT setsid "$program" "${chosen[@]}" --progress off --ansi off --show-test-results all \
+    env --default-signal=HUP,INT,QUIT setsid "$program" "${chosen[@]}" --progress off --ansi off --show-test-results all \
         --show-stdout Failed --show-stderr Failed --show-slowest-tests 10 >"$files.log" 2>&1 &
     local running=$!
     stop_when_stalled "$1" "$running" &

@@ -33,9 +33,9 @@ public sealed class RestartTests(RestartedServer shared) : IClassFixture<Restart
         var order = new { mode = "apply", reboot = "always", limits = new { settle_seconds = 0 } };
         var campaign = (await admin.PostJson($"/api/clusters/{host.Cluster}/campaigns", order)).Is(202).Header("Location")!;
         await ReportUntil("boot-1", _ => !host.HasNoJob());
-        await host.Report(Some.Success(await host.NextPatch()));
+        await host.Report(Some.Success(await host.TakeOwnPatch("apply")));
         await ReportUntil("boot-1", _ => !host.HasNoJob());
-        var reboot = await host.NextJob<RebootHost>(); // any other guest of a single host is shut down first
+        var reboot = await host.TakeOwn<RebootHost>(); // any other guest of a single host is shut down first
 
         await server.Kill();
         await Start();
@@ -70,7 +70,7 @@ public sealed class RestartTests(RestartedServer shared) : IClassFixture<Restart
 
         var running = await Order(working, busy);
         var pending = await Order(away, waiting);
-        var job = await working.NextJob();
+        var job = await working.TakePatch(busy, "dry-run");
         await working.Report(new(job.Id, JobOutcome.Running, null) { StartedAt = Some.Noon });
 
         var token = admin.Token;
@@ -101,7 +101,7 @@ public sealed class RestartTests(RestartedServer shared) : IClassFixture<Restart
         // The one that was away gets its job now, once.
         (await admin.Refresh(Registration.ClientId, away.RefreshToken)).Is(200);
         await away.Connect(server.Url);
-        var late = await away.NextJob();
+        var late = await away.TakePatch(waiting, "dry-run");
         Assert.Equal(pending, late.Id.Value);
         await away.Report(Some.Success(late));
         await away.ConnectWith(server.Url, waiting);
@@ -121,7 +121,7 @@ public sealed class RestartTests(RestartedServer shared) : IClassFixture<Restart
         var container = Some.Container();
         await host.ConnectWith(server.Url, container);
         var id = await Order(host, container);
-        var job = await host.NextJob();
+        var job = await host.TakePatch(container, "dry-run");
         await host.Report(Some.Success(job));
         await server.Kill();
 

@@ -23,7 +23,7 @@ public sealed class ApplicationPageTests
         var (tab, page) = (staged.Tab, staged.Tab.Page);
         await staged.Fleet.AddCluster("home", new StagedHost("pve1", new StagedGuest("shop")));
         await staged.Fleet.Send("POST", "/api/patches", """{"agent_id":"shop","mode":"dry-run","source":"compose"}""");
-        await staged.Fleet["pve1"].Report(Success(await staged.Fleet["pve1"].NextPatch(), "dry-run"));
+        await staged.Fleet["pve1"].Report(Success(await staged.Fleet["pve1"].TakePatch("shop", "dry-run"), "dry-run"));
 
         await tab.Visit("/agents/shop");
         var list = page.GetByRole(AriaRole.Table, new() { Name = "Pending updates" });
@@ -42,7 +42,7 @@ public sealed class ApplicationPageTests
         await Button("Install 1 update…").ClickAsync();
         await Expect(page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("No snapshot is taken first");
         await Button("Install").ClickAsync();
-        var job = await staged.Fleet["pve1"].NextPatch();
+        var job = await staged.Fleet["pve1"].TakePatch("shop", "apply");
         Assert.Equal([$"compose:shop/web={New}"], job.Versions);
         await Expect(page).ToHaveURLAsync($"/operations/{job.Id}");
 
@@ -66,9 +66,9 @@ public sealed class ApplicationPageTests
         await staged.Fleet.AddCluster("home", new StagedHost("pve1", shop));
         var host = staged.Fleet["pve1"];
         await staged.Fleet.Send("POST", "/api/patches", """{"agent_id":"shop","mode":"dry-run","source":"compose"}""");
-        await host.Report(Success(await host.NextPatch(), "dry-run"));
+        await host.Report(Success(await host.TakePatch("shop", "dry-run"), "dry-run"));
         await staged.Fleet.Send("POST", "/api/patches", """{"agent_id":"shop","mode":"dry-run","source":"application"}""");
-        await host.Report(HelperFound(await host.NextPatch()));
+        await host.Report(HelperFound(await host.TakePatch("shop", "dry-run")));
 
         var watched = new StagedHost("attic", shop with { Name = "files", Sources = [] }) { WatchOnly = true };
         await staged.Fleet.AddCluster("attic", watched);
@@ -97,7 +97,7 @@ public sealed class ApplicationPageTests
         await staged.TakePicture("one-list", Look.Phone, wholePage: true);
         await tab.Become(Look.Light);
         await Button("Allow for this machine").ClickAsync();
-        await host.Report(HelperFound(await host.NextPatch()));
+        await host.Report(HelperFound(await host.TakePatch("shop", "dry-run")));
         await Expect(note.GetByRole(AriaRole.Listitem)).ToContainTextAsync([new Regex("update.commands")]);
         await Expect(note.GetByRole(AriaRole.Listitem)).ToHaveCountAsync(1);
 
@@ -105,7 +105,7 @@ public sealed class ApplicationPageTests
         await Expect(page).ToHaveURLAsync(new Regex("/operations.batch="));
         var batch = (await staged.Admin.Get($"/api/patches/batches/{page.Url.Split('=')[1]}")).Json.GetProperty("targets");
         Assert.Equal(["packages", "compose"], batch.EnumerateArray().Select(task => task.GetProperty("source").GetString()));
-        Assert.True(await host.NextPatch() is { Mode: PatchMode.Apply, Source: null, Plan: not null });
+        Assert.True(await host.TakePatch("shop", "apply") is { Mode: PatchMode.Apply, Source: null, Plan: not null });
         Assert.Empty(tab.Complaints);
 
         ILocator Button(string name) => page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });

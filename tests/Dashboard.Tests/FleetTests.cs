@@ -133,7 +133,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
     {
         var host = fleet[Failing].Host;
         await Report(Failing);
-        var job = await host.NextJob();
+        var job = await host.TakePatch($"web-{Failing}", "apply");
         await host.Report(new(job.Id, JobOutcome.Failed, "E: No space left") { Code = "no-space", StartedAt = DateTimeOffset.UtcNow });
         await tab.Visit("/");
         await Expect(NeedsYou).ToContainTextAsync($"site-{Failing} Rolling update halted at pve1.", AsRead);
@@ -150,7 +150,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         await admin.Send("POST", $"{campaigns}/{(await admin.Get(campaigns)).Json[0].GetProperty("id")}/resume");
         await Expect(NeedsYou).Not.ToContainTextAsync("halted at");
         await Report(Failing);
-        Assert.Equal(job.Vmid, (await host.NextJob()).Vmid);
+        await host.TakePatch($"web-{Failing}", "apply");
     }
 
     private async Task A_host_waits_in_a_list_replaces_a_silent_one_and_is_forgotten(Uri server)
@@ -197,6 +197,6 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
     {
         (await admin.PostLikeCurl("/api/patches", Some.Order(machine))).Is(202);
         var host = fleet[number].Host;
-        await host.Report(Some.Success(await host.NextPatch()) with { CompletedAt = DateTimeOffset.UtcNow });
+        await host.Report(Some.Success(await host.TakePatch(machine, "dry-run")) with { CompletedAt = DateTimeOffset.UtcNow });
     }
 }

@@ -40,7 +40,7 @@ public sealed class HistoryPageTests
         await DashboardPageTests.Inspect(tab, "undo", Looks);
         await page.GetByRole(AriaRole.Button, new() { Name = "Revert", Exact = true }).ClickAsync();
 
-        var revert = (await staged.Fleet["pve1"].NextPatch()).Revert!;
+        var revert = (await staged.Fleet["pve1"].TakePatch("shop", "apply")).Revert!;
         Assert.Equal((earlier.Id, "openssl"), (revert.Update, Assert.Single(revert.Packages!)));
         Assert.Empty(tab.Complaints);
     }
@@ -48,7 +48,7 @@ public sealed class HistoryPageTests
     private static async Task<PatchJob> Install(StagedServer staged, string name, string from, string to, RevertedPackage? reverted = null)
     {
         await staged.Fleet.Send("POST", "/api/patches", """{"agent_id":"shop","mode":"apply"}""");
-        var job = await staged.Fleet["pve1"].NextPatch();
+        var job = await staged.Fleet["pve1"].TakePatch("shop", "apply");
         string[] none = [];
         var packages = new[] { new { name, from, to } };
         var saved = new { days = job.SaveDays, missing = none };

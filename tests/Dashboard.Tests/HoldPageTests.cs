@@ -27,7 +27,7 @@ public sealed class HoldPageTests
         await tab.Visit("/agents/shop");
         await Expect(page.GetByText("A snapshot is taken first.")).ToBeVisibleAsync();
         await Button(page, "Install 3 updates").ClickAsync();
-        var job = await staged.Fleet["pve1"].NextPatch();
+        var job = await staged.Fleet["pve1"].TakePatch("shop", "apply");
         await Expect(page).ToHaveURLAsync($"/operations/{job.Id}");
         await page.GoBackAsync();
         await Expect(Button(page, "Install 3 updates")).ToBeDisabledAsync();
@@ -78,7 +78,7 @@ public sealed class HoldPageTests
         await Button(page, "Select security only").ClickAsync();
         await Expect(page.GetByLabel("Install nginx")).Not.ToBeCheckedAsync();
         await Button(page, "Install 1 update").ClickAsync();
-        var job = await staged.Fleet["pve1"].NextPatch();
+        var job = await staged.Fleet["pve1"].TakePatch("shop", "apply");
         Assert.True(job is { SecurityOnly: true, Exclusions: ["postgresql-17"] });
         await Undo(staged, job);
         await tab.Visit("/agents/shop");
@@ -106,7 +106,7 @@ public sealed class HoldPageTests
         await staged.Fleet.Send(
             "PUT", "/api/protections/default", """{"method":"snapshot","revert":true,"block_bad_versions":true,"isolate":true}""");
         await staged.Fleet.Send("POST", "/api/patches", """{"agent_id":"shop","mode":"apply"}""");
-        var update = await staged.Fleet["pve1"].NextPatch();
+        var update = await staged.Fleet["pve1"].TakePatch("shop", "apply");
         string[] none = [];
         var saved = new { days = update.SaveDays, missing = none };
         var findings = new { mode = "apply", packages = Updates, kept_back = none, held = none, removed = none, failed = none, saved };
@@ -124,7 +124,7 @@ public sealed class HoldPageTests
         await page.GetByRole(AriaRole.Checkbox, new() { Name = "curl" }).UncheckAsync();
         await page.GetByRole(AriaRole.Button, new() { Name = "Revert", Exact = true }).Last.ClickAsync();
 
-        var revert = await staged.Fleet["pve1"].NextPatch();
+        var revert = await staged.Fleet["pve1"].TakePatch("shop", "apply");
         Assert.Equal(update.Id, revert.Revert!.Update);
         Assert.Equal(Updates.Select(package => package.Name).Except(["curl"]), revert.Revert.Packages);
         await Expect(page).ToHaveURLAsync($"/operations/{revert.Id}");
@@ -148,7 +148,7 @@ public sealed class HoldPageTests
         await Inspect(tab, "remove-snapshot");
         await Button(page, "Remove").ClickAsync();
 
-        var job = await staged.Fleet["pve1"].NextJob<RemoveRestorePoints>();
+        var job = await staged.Fleet["pve1"].Take<RemoveRestorePoints>("shop");
         Assert.Equal([point.Name], job.Names);
         await Expect(page).ToHaveURLAsync($"/operations/{job.Id}");
         Assert.Empty(tab.Complaints);

@@ -114,7 +114,7 @@ public sealed class OverviewPageTests
     private static async Task Fail(StagedFleet fleet, string host, string guest, string mode, (string Code, string Message) failure)
     {
         await fleet.Send("POST", "/api/patches", $$"""{"agent_id":"{{guest}}","mode":"{{mode}}"}""");
-        var job = await fleet[host].NextPatch();
+        var job = await fleet[host].TakePatch(guest, mode);
         var now = DateTimeOffset.UtcNow;
         var report = new JobReport(job.Id, JobOutcome.Failed, failure.Message) { Code = failure.Code, StartedAt = now, CompletedAt = now };
         await fleet[host].Report(report);

@@ -30,7 +30,7 @@ public sealed class ReleaseUpgradePageTests
             .Filter(new() { HasText = "Debian 11 ended" });
         await need.GetByRole(AriaRole.Link, new() { Name = "Upgrade to Debian 12" }).ClickAsync();
         await Click(page, "Try it on a copy");
-        var job = await host.NextJob();
+        var job = await host.TakePatch("wiki", "dry-run");
         await host.Report(PlayedUpgrades.Installing(job));
         await Expect(page.GetByRole(AriaRole.Main)).ToContainTextAsync("Step 3 of 4: Install on the copy, 40 %");
         await host.Report(PlayedUpgrades.Listed(job) with { Rehearsal = PlayedUpgrades.Worked });
@@ -58,25 +58,25 @@ public sealed class ReleaseUpgradePageTests
         await Shows(staged, "new", "No plan yet");
 
         await Click(page, "Make the plan");
-        await host.Report(PlayedUpgrades.Listed(await host.NextJob(), PlayedUpgrades.Postgres, PlayedUpgrades.ThirdParty));
+        await host.Report(PlayedUpgrades.Listed(await host.TakePatch(mail, "dry-run"), PlayedUpgrades.Postgres, PlayedUpgrades.ThirdParty));
         await Shows(staged, "blocked", "Remove or replace its entry.");
         await Expect(upgrade).ToBeDisabledAsync();
 
         await Click(page, "Try it on a copy");
-        var first = await host.NextJob();
+        var first = await host.TakePatch(mail, "dry-run");
         await host.Report(PlayedUpgrades.Installing(first));
         await Shows(staged, "running", "Installing all other packages");
         await host.Report(PlayedUpgrades.Listed(first, PlayedUpgrades.Postgres) with { Rehearsal = PlayedUpgrades.Broke });
         await Shows(staged, "failed", "It failed on a copy.");
         await Expect(upgrade).ToBeDisabledAsync();
         await Click(page, "Make the plan again");
-        await host.Report(PlayedUpgrades.Listed(await host.NextJob(), PlayedUpgrades.Postgres));
+        await host.Report(PlayedUpgrades.Listed(await host.TakePatch(mail, "dry-run"), PlayedUpgrades.Postgres));
         await upgrade.ClickAsync();
         await Shows(staged, "anyway", "Upgrade anyway");
         await Click(page, "Cancel");
 
         await Click(page, "Try it on a copy");
-        var second = await host.NextJob();
+        var second = await host.TakePatch(mail, "dry-run");
         await host.Report(PlayedUpgrades.Listed(second, PlayedUpgrades.Postgres) with { Rehearsal = PlayedUpgrades.Worked });
         await Expect(page.GetByText("It worked on a copy.")).ToBeVisibleAsync();
         await page.ReloadAsync();
@@ -85,19 +85,19 @@ public sealed class ReleaseUpgradePageTests
         await upgrade.ClickAsync();
         await Shows(staged, "question", "Expect a downtime of about 6 min 12 s.");
         await Click(page, "Upgrade");
-        var undone = await host.NextJob();
+        var undone = await host.TakePatch(mail, "apply");
         Assert.Null(undone.Protection!.Policy.Rollback);
         Evidence rolledBack = new() { Failed = [new("unit dovecot.service", "failed")], RolledBack = true };
         await host.Report(PlayedUpgrades.Upgraded(undone) with { Evidence = rolledBack });
         await Click(page, "Try again");
-        var again = await host.NextJob();
+        var again = await host.TakePatch(mail, "dry-run");
         Assert.Empty(again.Exclusions);
         await host.Report(PlayedUpgrades.Listed(again, PlayedUpgrades.Postgres));
         await upgrade.ClickAsync();
         await page.GetByRole(AriaRole.Checkbox, new() { Name = "Keep it if it is unhealthy" }).CheckAsync();
         await Shows(staged, "kept", "it is not rolled back");
         await Click(page, "Upgrade anyway"); // the rollback has outweighed the rehearsal that worked
-        var real = await host.NextJob();
+        var real = await host.TakePatch(mail, "apply");
         Assert.True(real is { Mode: PatchMode.Apply, IsOfRelease: true, Plan: not null, Protection.Policy.Rollback: RollbackRule.Never });
         await host.Report(PlayedUpgrades.Upgraded(real));
         await host.ReportInventory(PlayedUpgrades.Inventory(host, mail with { Os = Some.Container().Os }));
@@ -132,8 +132,8 @@ public sealed class ReleaseUpgradePageTests
         await Click(page, "Make 2 plans");
         for (var answered = 0; answered < 2; answered++)
         {
-            var job = await host.NextJob();
-            await host.Report(PlayedUpgrades.Listed(job, job.Vmid == wiki.Vmid ? [PlayedUpgrades.ThirdParty] : []));
+            var job = await host.TakeAnyPatch("dry-run");
+            await host.Report(PlayedUpgrades.Listed(job, job.Target == wiki.Vmid ? [PlayedUpgrades.ThirdParty] : []));
         }
 
         await Expect(page.GetByText("240 packages, no obstacles")).ToBeVisibleAsync();
@@ -159,13 +159,13 @@ public sealed class ReleaseUpgradePageTests
         var web = Some.Container("web");
         await using var host = await Connect(staged, web);
         (await staged.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, web)))).Is(202);
-        await host.Report(Some.Success(await host.NextJob()) with { CompletedAt = DateTimeOffset.UtcNow });
+        await host.Report(Some.Success(await host.TakePatch(web, "dry-run")) with { CompletedAt = DateTimeOffset.UtcNow });
         var page = staged.Tab.Page;
         await staged.Tab.Visit($"/guests/{Some.GuestId(host, web)}");
 
         await page.Locator(".page-head .more-menu > summary").ClickAsync();
         await Click(page, "Try 3 updates on a copy");
-        var job = await host.NextJob();
+        var job = await host.TakePatch(web, "dry-run");
         Assert.True(job is { Mode: PatchMode.DryRun, Rehearse: true, IsOfRelease: false });
         await host.Report(PlayedUpgrades.Installing(job));
         await Shows(staged, "updates-running", "Installing all other packages");
@@ -174,7 +174,7 @@ public sealed class ReleaseUpgradePageTests
         await Click(page, "Install these updates…");
         await Click(page, "Install");
 
-        Assert.True(await host.NextJob() is { Mode: PatchMode.Apply, Rehearse: false, Plan: not null });
+        Assert.True(await host.TakePatch(web, "apply") is { Mode: PatchMode.Apply, Rehearse: false, Plan: not null });
         Assert.Empty(staged.Tab.Complaints);
     }
 
@@ -193,7 +193,7 @@ public sealed class ReleaseUpgradePageTests
         Assert.True(host.HasNoJob());
         await Click(page, "Pause HA and try it");
 
-        Assert.True(await host.NextJob() is { Rehearse: true, PauseHa: true, IsOfRelease: true });
+        Assert.True(await host.TakePatch(web, "dry-run") is { Rehearse: true, PauseHa: true, IsOfRelease: true });
         Assert.Empty(staged.Tab.Complaints);
     }
 

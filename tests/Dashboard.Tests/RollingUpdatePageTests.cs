@@ -23,7 +23,6 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     private static readonly string[] Names = ["pve1", "pve2", "pve3"];
     private readonly Dictionary<string, HostPeer> hosts = [];
     private readonly ConcurrentDictionary<Vmid, (string Host, GuestSeen Guest)> guests = [];
-    private readonly ConcurrentDictionary<JobId, bool> taken = [];
     private readonly List<string> faults = [];
     private StagedServer staged = null!;
     private volatile Pve1 pve1;
@@ -163,7 +162,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await Move("pve1");
         await Power("pve1");
 
-        var restart = await Next<RebootHost>("pve1");
+        var restart = await hosts["pve1"].TakeOwn<RebootHost>();
         pve1 = Pve1.Down;
         await Task.WhenAll(Report("pve2"), Report("pve3"));
         await Expect(Main).ToContainTextAsync("Rebooting pve1");
@@ -180,7 +179,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
 
     private async Task TheHostThatHaltsItIsSkipped()
     {
-        await Fail(await Next<PatchJob>("pve2"), "no-space", "No space left on device");
+        await Fail(await hosts["pve2"].TakeAnyPatch("apply"), "no-space", "No space left on device");
         await Expect(Main).ToContainTextAsync("Skip this node…");
         await Inspect("halted");
         var address = Page.Url;
@@ -189,7 +188,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await Inspect("list-halted");
         await staged.Tab.Visit(new Uri(address).AbsolutePath);
         await Confirm("Skip this guest: immich", "Skip this guest");
-        await Fail(await Next<PatchJob>("pve2"), "repository-unreachable", "download.proxmox.com did not answer");
+        await Fail(await hosts["pve2"].TakeAnyPatch("apply"), "repository-unreachable", "download.proxmox.com did not answer");
         await Expect(Main).ToContainTextAsync("The update of pve2 failed");
         await Confirm("Skip this node…", "Skip this node");
         await Expect(Main).ToContainTextAsync("Completed in part");
@@ -223,7 +222,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
 
         await staged.Fleet.Send("PUT", "/api/protections/default", """{"method":"snapshot"}""");
         await staged.Fleet.Send("POST", "/api/patches", """{"filter":"proxmox_role=='host'","mode":"dry-run"}""");
-        await Task.WhenAll(Names.Select(name => Update(name, tasks: 1)));
+        await Task.WhenAll(Names.Select(name => Update(name, tasks: 1, "dry-run")));
 
         void Place(string host, params GuestSeen[] some) => Array.ForEach(some, guest => guests[guest.Vmid] = (host, guest));
 
@@ -277,11 +276,11 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         await hosts[name].ReportMetrics(Some.Metrics() with { CollectedAt = report.CollectedAt, IntervalSeconds = 600 });
     }
 
-    private async Task Update(string name, int tasks)
+    private async Task Update(string name, int tasks, string mode = "apply")
     {
         for (var done = 0; done < tasks; done++)
         {
-            var job = await Next<PatchJob>(name);
+            var job = await hosts[name].TakeAnyPatch(mode);
             var isPve1 = name is "pve1" && job is PatchHost;
             StagedUpdate[] packages = [new("pve-manager", "9.2.10", "9.2.11"), new(isPve1 ? "proxmox-kernel-6.17" : "tzdata", "1", "2")];
             string[] none = [];
@@ -301,30 +300,16 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
         }
     }
 
-    // While pictures are taken a job stays unanswered, and the server sends it again.
-    private async Task<T> Next<T>(string host)
-        where T : Job
-    {
-        Job job;
-        do
-        {
-            job = await hosts[host].NextOfAnyKind();
-        }
-        while (!taken.TryAdd(job.Id, true));
-
-        return Assert.IsAssignableFrom<T>(job);
-    }
-
     private async Task Move(string from)
     {
-        var job = await Next<MigrateGuest>(from);
+        var job = await hosts[from].Take<MigrateGuest>("a migration", _ => true);
         guests[job.Vmid] = (job.To.Value, guests[job.Vmid].Guest);
         await Succeed(from, job);
     }
 
     private async Task Power(string host)
     {
-        var job = await Next<PowerGuest>(host);
+        var job = await hosts[host].Take<PowerGuest>("a start or shutdown", _ => true);
         var guest = guests[job.Vmid].Guest;
         guests[job.Vmid] = (host, guest with { Status = guest.Status is GuestStatus.Running ? GuestStatus.Stopped : GuestStatus.Running });
         await Succeed(host, job);

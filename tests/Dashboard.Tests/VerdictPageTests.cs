@@ -31,7 +31,7 @@ public sealed class VerdictPageTests
         };
         await host.ReportInventory(Some.Healthy(host, shop) with { Capabilities = [Capability.Protection, Capability.ServiceRestarts] });
         (await admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, shop)))).Is(202);
-        var check = await host.NextPatch();
+        var check = await host.TakePatch(shop, "dry-run");
         await host.Report(Some.Success(check) with { StandardOutput = Findings, CompletedAt = DateTimeOffset.UtcNow });
 
         await using var chromium = await Chromium.Start();
@@ -57,7 +57,7 @@ public sealed class VerdictPageTests
         await TakePicture("machine");
         await main.GetByRole(AriaRole.Button, new() { Name = "Restart services…" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Restart services" }).ClickAsync();
-        Assert.True(await host.NextPatch() is { RestartServices.Alone: true, Target.Value: 100 });
+        Assert.True(await host.TakePatch(shop, "apply") is { RestartServices.Alone: true, Target.Value: 100 });
         Assert.Empty(tab.Complaints);
         await host.Disconnect();
 

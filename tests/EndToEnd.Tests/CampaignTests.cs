@@ -202,18 +202,9 @@ internal sealed class CampaignLab(DataDirectory directory, LabCluster lab, Serve
         return Reasons(await Until(id, campaign => Reasons(campaign).Contains(words, StringComparison.Ordinal), $"a wait for: {words}"));
     }
 
-    /// <summary>The campaign once it runs no more. It is at it for minutes; the steps' own limits end one that gets nowhere.</summary>
-    public async Task<JsonNode> Ends(string id, TimeSpan? atMost = null)
-    {
-        for (var waited = Environment.TickCount64; ; await Task.Delay(200, CancellationToken.None))
-        {
-            var campaign = await Get(id);
-            if ((string?)campaign["status"] is not "running" || Environment.TickCount64 - waited > (atMost ?? Patience).TotalMilliseconds)
-            {
-                return campaign;
-            }
-        }
-    }
+    /// <summary>The campaign once it runs no more.</summary>
+    public Task<JsonNode> Ends(string id, TimeSpan? limit = null) =>
+        server.Until(() => Get(id), campaign => (string?)campaign["status"] is not "running", "the campaign to end", limit ?? Patience);
 
     /// <summary>Runs <c>nannyctl</c>, and returns all that it has printed.</summary>
     public async Task<string> Ctl(params string[] arguments)

@@ -1,10 +1,13 @@
 using System.Text.Json.Nodes;
+using Xunit.v3;
 
 namespace NannyOrleans.EndToEnd.Tests;
 
 /// <summary>One server, one lab of three hosts with six real containers, three registered agents. Each test has containers of its own.</summary>
-public sealed class Cluster : IAsyncLifetime
+public sealed class Cluster : IAsyncLifetime, INotifyTestLifecycleAsync
 {
+    private static readonly string[] Hosts = ["pve1", "pve2", "pve3"];
+
     private readonly DataDirectory directory = new();
 
     /// <summary>False to start without the recommended setup.</summary>
@@ -28,15 +31,25 @@ public sealed class Cluster : IAsyncLifetime
         await Lab.Verb("up");
         Server = await (IsSetUp ? Server.Start(directory.PathOf("data")) : Server.StartWithoutSetup(directory.PathOf("data")));
         Link = new(Server.Url);
-        string[] hosts = ["pve1", "pve2", "pve3"];
-        await Task.WhenAll(hosts.Select(host => Lab.Register(host, Server, host is "pve2" ? Link.Url : Server.Url))); // each asks every few seconds whether it was approved
-        foreach (var host in hosts)
+        await Task.WhenAll(Hosts.Select(host => Lab.Register(host, Server, host is "pve2" ? Link.Url : Server.Url))); // each asks every few seconds whether it was approved
+        foreach (var host in Hosts)
         {
             Lab.StartAgent(host);
         }
 
         await Server.Knows(hosts: 3, containers: 6);
     }
+
+    /// <summary>Waits for the hosts, because the test before may have restarted the server or an agent.</summary>
+    public async ValueTask OnTestStartingAsync(IXunitTest test)
+    {
+        if (Missing() is null)
+        {
+            await Task.WhenAll(Hosts.Select(Server.Ready));
+        }
+    }
+
+    public ValueTask OnTestFinishedAsync(IXunitTest test) => ValueTask.CompletedTask;
 
     /// <summary>Skips the test where there can be no real containers. In CI that is a failure.</summary>
     internal static void NeedContainers()

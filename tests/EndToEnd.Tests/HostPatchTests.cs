@@ -14,7 +14,6 @@ public sealed class HostPatchTests(Cluster cluster)
     {
         Cluster.NeedContainers();
         const string Host = "pve1";
-        await Online(Host);
         var dryRun = await Succeeds(Host, "dry-run");
         Assert.Contains(PatchingTests.Texts(dryRun["packages_to_upgrade"]), package => package.StartsWith(KernelPackage, StringComparison.Ordinal));
         Assert.Equal(PatchingTests.Texts(dryRun["packages_to_upgrade"]).Length, (int?)dryRun["total_count"]);
@@ -61,7 +60,6 @@ public sealed class HostPatchTests(Cluster cluster)
     {
         Cluster.NeedContainers();
         const string Host = "pve2";
-        await Online(Host);
         try
         {
             // Beside another one: what that one has, and a word of what is missing.
@@ -89,7 +87,6 @@ public sealed class HostPatchTests(Cluster cluster)
     {
         Cluster.NeedContainers();
         const string Host = "pve2";
-        await Online(Host);
         var before = await cluster.Lab.InHost(Host, "dpkg-query -W");
         await cluster.Lab.Verb("dpkg", Host, "hold");
         try
@@ -112,7 +109,6 @@ public sealed class HostPatchTests(Cluster cluster)
     {
         Cluster.NeedContainers();
         const string Host = "pve3";
-        await Online(Host);
         await cluster.Lab.InHost(Host, HalfConfigured);
         try
         {
@@ -142,7 +138,6 @@ public sealed class HostPatchTests(Cluster cluster)
     {
         Cluster.NeedContainers();
         const string Host = "pve2";
-        await Online(Host);
         var boot = await cluster.Lab.BootId(Host);
         var systemctl = $"{cluster.Lab.RootOf(Host)}/usr/bin/systemctl";
         File.Move(systemctl, $"{systemctl}.real");
@@ -197,9 +192,6 @@ public sealed class HostPatchTests(Cluster cluster)
         return await cluster.Server.Until(
             () => cluster.Server.Get(answer.Headers.Location!.ToString()), reboot => (string?)reboot["status"] is not ("pending" or "running"), $"the reboot of {host} to end");
     }
-
-    // Another test may just have restarted all.
-    private Task<JsonNode> Online(string host) => Row(host, row => (string?)row["status"] is "online", "to be online");
 
     /// <summary>The same once the agent was asked to look now.</summary>
     private async Task Discovered(string id, Func<JsonNode, bool> isThere, string waitedFor)

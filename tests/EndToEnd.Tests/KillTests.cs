@@ -26,7 +26,6 @@ public sealed class KillTests(Cluster cluster)
     public async Task Killed_at_any_point_of_an_apply_it_ran_once_and_its_result_is_there(string victim, string point)
     {
         Cluster.NeedContainers();
-        await cluster.Server.Until(() => cluster.Agent(Host), row => (string?)row["status"] is "online", $"{Host} to be online"); // another test may just have restarted all
         await using var package = new HeldPackage(cluster.Lab, Guest, $"2.{Interlocked.Increment(ref versions)}");
         var hold = point switch { "accepted" => null, "ended" or "upload" => "end", _ => point };
         await package.Serve(MuchOutput, hold is null ? [] : [hold]);

@@ -84,7 +84,7 @@ public sealed class OwnAgentTests(Cluster cluster)
         await machine.Succeed($"echo {name} >/etc/hostname; touch /boot/vmlinuz-$(uname -r)");
         await machine.Register(cluster.Server);
         await machine.Succeed("systemctl start nannyagent");
-        return (string)(await Row(machine, name, row => row["os"] is not null, "its first report"))["id"]!;
+        return (string)(await machine.WithJournal(cluster.Server.Ready(name)))["id"]!;
     }
 
     private async Task<JsonNode> FromFirstCheckToFine(SystemdMachine machine, string id)

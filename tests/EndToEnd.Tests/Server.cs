@@ -175,13 +175,16 @@ internal sealed class Server : IAsyncDisposable
     /// <summary>Waits until this many hosts have listed their guests and this many containers run whose systems are known.</summary>
     public Task Knows(int hosts, int containers) => Until(
         () => Get("/api/agents"),
-        rows => rows.AsArray().Count(row => HasListedGuests(row!)) == hosts
+        rows => rows.AsArray().Count(row => (string?)row!["proxmox_role"] is "host" && IsReady(row)) == hosts
             && rows.AsArray().Count(row => (string?)row!["status"] is "running" && row["os"] is not null && row["problem"] is null) == containers,
         "all hosts, their guests and their running containers' systems");
 
+    /// <summary>Waits until a machine's agent has reported what a test needs, and returns its row.</summary>
+    public Task<JsonNode> Ready(string machine) => Until(() => Get($"/api/agents/{machine}"), IsReady, $"{machine} to be ready");
+
     /// <summary>Asks until the answer is the awaited one.</summary>
-    public Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor, TimeSpan? atMost = null) =>
-        process.Program.WithLog(Waiting.Until(ask, isThere, waitedFor, atMost));
+    public Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor, TimeSpan? limit = null) =>
+        process.Program.WithLog(Waiting.Until(ask, isThere, waitedFor, limit));
 
     public ValueTask DisposeAsync()
     {
@@ -190,8 +193,11 @@ internal sealed class Server : IAsyncDisposable
     }
 
     // A host is online as soon as its agent connects. Its guests are unknown until the first inventory, even the stopped ones.
-    private static bool HasListedGuests(JsonNode row) =>
-        (string?)row["proxmox_role"] is "host" && (string?)row["status"] is "online" && row["guest_count"] is not null;
+    private static bool IsReady(JsonNode row)
+    {
+        var firstReported = (string?)row["proxmox_role"] is "host" ? row["guest_count"] : row["os"];
+        return (string?)row["status"] is "online" or "running" && firstReported is not null;
+    }
 
     private static async Task<string> Started(Task<(int Status, JsonNode Body)> patch)
     {

@@ -24,15 +24,14 @@ public sealed class SystemdTests(Cluster cluster)
         await machine.Publish(new("nannyagent", "2.0") { PostInstall = Upgrade });
         await machine.Register(cluster.Server);
         await machine.Succeed("systemctl start nannyagent");
-        var rows = await machine.WithJournal(cluster.Server.Until(
-            () => cluster.Server.Get("/api/agents?filter=hostname%3D%3D'systemd-01'"), rows => rows.AsArray() is [{ } row] && (string?)row["status"] is "online", "the machine to be online"));
+        var machineRow = await machine.WithJournal(cluster.Server.Ready("systemd-01"));
         var first = await machine.Succeed("systemctl show -p MainPID --value nannyagent");
 
         // The agent itself can write nothing but what is its own.
         var written = await machine.Try($"nsenter -t {first.Trim()} -m sh -c 'touch /var/lib/nannyagent/may && rm /var/lib/nannyagent/may; for d in /usr /boot /etc /root /srv /var/lib/dpkg; do touch $d/may-not && echo $d; done'");
         Assert.Equal(6, written.Split("Read-only file system").Length - 1);
 
-        var id = await cluster.Server.StartUnprotected((string)rows.AsArray()[0]!["id"]!);
+        var id = await cluster.Server.StartUnprotected((string)machineRow["id"]!);
         await machine.WithJournal(cluster.Server.Until(() => machine.Try("ls /run/there"), there => there is "/run/there\n", "the package to be configured"));
 
         // Killed, started again, its unit read anew: the job is not the agent's child.
@@ -42,7 +41,7 @@ public sealed class SystemdTests(Cluster cluster)
         Assert.True((string?)operation["status"] is "succeeded", operation.ToJsonString());
         Assert.Equal(["nannyagent"], PatchingTests.Texts(operation["packages_upgraded"]));
         await cluster.Server.Until(
-            () => cluster.Server.Get($"/api/agents/{rows.AsArray()[0]!["id"]}"), row => (string?)row["update_status"] is "up-to-date",
+            () => cluster.Server.Get($"/api/agents/{machineRow["id"]}"), row => (string?)row["update_status"] is "up-to-date",
             "the machine to be up to date");
 
         Assert.Equal("2.0", await machine.Succeed("cat /usr/share/nannyagent/version.all"));

@@ -12,7 +12,6 @@ public sealed class UpgradeCheckTests(Cluster cluster)
         Cluster.NeedContainers();
 
         // The test before this one may have killed the server.
-        await cluster.Server.Until(() => cluster.Server.Get("/api/agents/pve1"), host => $"{host["status"]}" is "online", "pve1's report");
         var answer = await cluster.Server.Client.PostAsJsonAsync("/api/upgrade-checks", new JsonObject { ["agent_id"] = "pve1" });
         Assert.True((int)answer.StatusCode is 202, await answer.Content.ReadAsStringAsync());
 

@@ -78,7 +78,6 @@ public sealed class VmPatchTests(Cluster cluster)
     private async Task Running()
     {
         await cluster.Lab.Verb("vm", $"{Vm}", "on");
-        await cluster.Server.Until(() => cluster.Agent(Host), row => (string?)row["status"] is "online", $"{Host} to be online"); // another test may just have restarted it
     }
 
     // As with earlier releases, whoever sets the flag says the family, too.

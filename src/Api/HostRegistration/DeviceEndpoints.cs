@@ -90,7 +90,7 @@ internal static class DeviceEndpoints
         switch (form["decision"].ToString())
         {
             case "approve" when IsAgent(asked):
-                var agent = AgentOf(asked, approver);
+                var agent = AgentOf(asked, approver, clock.GetUtcNow());
                 decision = decision with { Cluster = asked.NodeKey().Cluster, Agent = agent.GetClaim(Claims.Subject) };
                 return Results.SignIn(agent, Showing(decision, protection), Scheme);
             case "approve":
@@ -167,11 +167,12 @@ internal static class DeviceEndpoints
         return Page(http, Code(ticket), asked, problem, HttpStatusCode.Forbidden, answer.Proof);
     }
 
-    private static ClaimsPrincipal AgentOf(ClaimsPrincipal asked, ClaimsPrincipal approver)
+    private static ClaimsPrincipal AgentOf(ClaimsPrincipal asked, ClaimsPrincipal approver, DateTimeOffset now)
     {
         var identity = new ClaimsIdentity("device", Claims.Name, Claims.Role);
         identity.AddClaims(asked.Claims.Where(claim => claim.Type is AgentClaims.Node or Registration.Hostname or Registration.ClusterName));
-        identity.SetClaim(Claims.Subject, Ulid.NewUlid().ToString()).SetClaim(TokenAudit.ApprovedBy, approver.GetClaim(Claims.Name)).SetScopes(asked.GetScopes());
+        identity.SetClaim(Claims.Subject, Ulid.NewUlid(now).ToString())
+            .SetClaim(TokenAudit.ApprovedBy, approver.GetClaim(Claims.Name)).SetScopes(asked.GetScopes());
         identity.SetDestinations(_ => [Destinations.AccessToken]);
         return new(identity);
     }

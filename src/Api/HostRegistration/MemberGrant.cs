@@ -59,7 +59,7 @@ internal sealed class MemberGrant(IOpenIddictTokenManager tokens, IGrainFactory 
         }
 
         return new(new ClaimsIdentity("member", Claims.Name, Claims.Role)
-            .SetClaim(Claims.Subject, Ulid.NewUlid().ToString())
+            .SetClaim(Claims.Subject, Ulid.NewUlid(clock.GetUtcNow()).ToString())
             .SetClaim(AgentClaims.Node, new NodeKey(host.Cluster, host.Node).ToString())
             .SetClaim(Registration.Hostname, host.Hostname)
             .SetClaim(Registration.ClusterName, host.ClusterName)

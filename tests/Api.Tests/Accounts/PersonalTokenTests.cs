@@ -38,14 +38,6 @@ public sealed class PersonalTokenTests(SharedServer shared)
         (await caller.Send("DELETE", $"/api/tokens/{made.Text("id")}")).IsProblem(404, "not-found");
     }
 
-    [Fact]
-    public async Task One_ends_by_itself()
-    {
-        var caller = await (await NewPerson.Make(shared)).SignIn();
-        var program = shared.Anonymous.With((await Make(caller, "expires_at", In(TimeSpan.FromSeconds(2)))).Is(201).Text("token"));
-        await Waiting.Until(() => program.Get("/api/session"), answer => answer.Status is 401, "a token to expire");
-    }
-
     [Theory]
     [InlineData("name", null)]
     [InlineData("name", "\" \"")]

@@ -23,7 +23,7 @@ public sealed class AgentChangeTests(SharedServer shared)
         await host.ReportInventory(Some.Inventory(host, odd with { Os = new("alpine", [], null, "Alpine Linux") }));
         Assert.Equal("debian", (await shared.Admin.Get($"/api/agents/{id}")).Text("platform_family"));
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(id))).Is(202);
-        Assert.Equal("apt-update.sh", (await host.NextJob()).Script.Name);
+        Assert.Equal("apt-update.sh", (await host.TakePatch(odd, "dry-run")).Script.Name);
 
         var back = (await shared.Admin.Patch($"/api/agents/{id}", """{"platform_family":null}""")).Is(200);
         Assert.Equal(("alpine", false), (back.Text("platform_family"), back.Json.GetProperty("platform_family_overridden").GetBoolean()));

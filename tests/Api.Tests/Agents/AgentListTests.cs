@@ -4,14 +4,15 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Agents;
 
 [NotQuick]
-public sealed class AgentListTests(SharedServer shared)
+[Collection<Stepped>]
+public sealed class AgentListTests(SteppedServer server)
 {
     [Fact] // The guide's own words and encodings.
     public async Task The_guides_three_questions_are_answered_with_its_fields()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var (container, machine) = (Some.Container() with { PrimaryAddress = "192.168.1.100", Addresses = ["192.168.1.100"] }, Some.Machine());
-        await host.ConnectWith(shared.Server.Url, container, machine);
+        await host.ConnectWith(server.Url, container, machine);
 
         var hosts = await List("?filter=proxmox_role%3D%3D'host'");
         Assert.All(hosts, row => Assert.Equal("host", row.GetProperty("proxmox_role").GetString()));
@@ -37,9 +38,9 @@ public sealed class AgentListTests(SharedServer shared)
     [Fact]
     public async Task A_filter_compares_texts_whatever_is_in_them()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var (quoted, slashed, plain) = (Some.Container("it's \"so\""), Some.Container("back\\slash"), Some.Container("größe 😀"));
-        await host.ConnectWith(shared.Server.Url, quoted, slashed, plain);
+        await host.ConnectWith(server.Url, quoted, slashed, plain);
         var of = $"proxmox_parent_host=='{host.Id}'";
 
         Assert.Equal([quoted.Vmid.ToString()], await Vmids($"{of} && name=='it\\'s \"so\"'"));
@@ -94,11 +95,11 @@ public sealed class AgentListTests(SharedServer shared)
     [InlineData("\0")]
     [InlineData("; drop table agents")]
     public async Task A_filter_that_means_nothing_is_refused_and_says_where(string filter) =>
-        Assert.Matches("""\(column \d+\)\.?$""", (await shared.Admin.Get($"/api/agents?filter={Uri.EscapeDataString(filter)}")).NamesField("filter"));
+        Assert.Matches("""\(column \d+\)\.?$""", (await server.Admin.Get($"/api/agents?filter={Uri.EscapeDataString(filter)}")).NamesField("filter"));
 
     [Fact]
     public async Task An_unknown_field_is_answered_with_the_known_ones() =>
-        Assert.Contains("proxmox_role", (await shared.Admin.Get("/api/agents?filter=colour=='red'")).NamesField("filter"), StringComparison.Ordinal);
+        Assert.Contains("proxmox_role", (await server.Admin.Get("/api/agents?filter=colour=='red'")).NamesField("filter"), StringComparison.Ordinal);
 
     [Theory]
     [InlineData('(', 1000)]
@@ -112,8 +113,8 @@ public sealed class AgentListTests(SharedServer shared)
     [InlineData('(', 2500)]
     public async Task The_longest_and_deepest_filter_does_not_bring_the_server_down(char of, int length)
     {
-        Assert.Matches("""\(column \d+\)\.?$""", (await shared.Admin.Get($"/api/agents?filter={Uri.EscapeDataString(new(of, length))}")).NamesField("filter"));
-        (await shared.Anonymous.Get("/healthz")).Is(200);
+        Assert.Matches("""\(column \d+\)\.?$""", (await server.Admin.Get($"/api/agents?filter={Uri.EscapeDataString(new(of, length))}")).NamesField("filter"));
+        (await server.Anonymous.Get("/healthz")).Is(200);
     }
 
     [Fact]
@@ -121,7 +122,7 @@ public sealed class AgentListTests(SharedServer shared)
     {
         const string Inner = "id=='nobody'";
         const int Depth = (1000 - 12) / 2; // with the rest, the longest filter there may be
-        Assert.Equal("[]", (await shared.Admin.Get($"/api/agents?filter={new string('(', Depth)}{Inner}{new string(')', Depth)}")).Is(200).Body);
+        Assert.Equal("[]", (await server.Admin.Get($"/api/agents?filter={new string('(', Depth)}{Inner}{new string(')', Depth)}")).Is(200).Body);
     }
 
     [Theory]
@@ -130,7 +131,7 @@ public sealed class AgentListTests(SharedServer shared)
     [InlineData("?filter=%20")]
     public async Task Without_a_filter_all_are_listed(string query)
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         Assert.Contains(host.Id.Value, (await List(query)).Select(Id));
     }
 
@@ -138,18 +139,18 @@ public sealed class AgentListTests(SharedServer shared)
     public async Task One_agent_is_found_by_all_its_names()
     {
         var cluster = Some.Cluster();
-        await using var host = await HostPeer.Register(shared.Admin, cluster, $"pve-{cluster.Value[^8..]}");
+        await using var host = await HostPeer.Register(server.Admin, cluster, $"pve-{cluster.Value[^8..]}");
         var container = Some.Container($"web {Some.Vmid()}");
-        await host.ConnectWith(shared.Server.Url, container);
+        await host.ConnectWith(server.Url, container);
         string[] forms = [Some.GuestId(host, container), $"lxc-{container.Vmid}", $"guest-lxc-{container.Vmid}", $"lxc-{container.Vmid}-{container.Name}", container.Name, $"{container.Vmid}"];
         foreach (var form in forms)
         {
-            Assert.Equal(Some.GuestId(host, container), (await shared.Admin.Get($"/api/agents/{Uri.EscapeDataString(form)}")).Is(200).Text("id"));
+            Assert.Equal(Some.GuestId(host, container), (await server.Admin.Get($"/api/agents/{Uri.EscapeDataString(form)}")).Is(200).Text("id"));
         }
 
         foreach (var form in (string[])[host.Id.Value, host.Node.Value])
         {
-            Assert.Equal(host.Id.Value, (await shared.Admin.Get($"/api/agents/{form}")).Is(200).Text("id"));
+            Assert.Equal(host.Id.Value, (await server.Admin.Get($"/api/agents/{form}")).Is(200).Text("id"));
         }
     }
 
@@ -158,38 +159,38 @@ public sealed class AgentListTests(SharedServer shared)
     [InlineData("lxc-999999999")]
     [InlineData("%27%22%3Cb%3E")]
     [InlineData("..%2F..%2Fetc")]
-    public async Task An_id_that_is_nobodys_is_not_found(string id) => (await shared.Admin.Get($"/api/agents/{id}")).IsProblem(404, "not-found");
+    public async Task An_id_that_is_nobodys_is_not_found(string id) => (await server.Admin.Get($"/api/agents/{id}")).IsProblem(404, "not-found");
 
     [Fact]
     public async Task A_name_of_two_things_is_answered_with_both()
     {
         var name = $"twin-{Some.Vmid()}";
-        await using var one = await HostPeer.Register(shared.Admin, Some.Cluster());
-        await using var other = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var one = await HostPeer.Register(server.Admin, Some.Cluster());
+        await using var other = await HostPeer.Register(server.Admin, Some.Cluster());
         var (first, second) = (Some.Container(name), Some.Machine(name));
-        await one.ConnectWith(shared.Server.Url, first);
-        await other.ConnectWith(shared.Server.Url, second);
+        await one.ConnectWith(server.Url, first);
+        await other.ConnectWith(server.Url, second);
 
-        var candidates = (await shared.Admin.Get($"/api/agents/{name}")).IsProblem(409, "ambiguous-id").GetProperty("candidates").EnumerateArray().ToArray();
+        var candidates = (await server.Admin.Get($"/api/agents/{name}")).IsProblem(409, "ambiguous-id").GetProperty("candidates").EnumerateArray().ToArray();
         Assert.Equal(new[] { Some.GuestId(one, first), Some.GuestId(other, second) }.Order(StringComparer.Ordinal), candidates.Select(Id).Order(StringComparer.Ordinal));
         Assert.All(candidates, candidate => Has(candidate, JsonValueKind.String, "id", "name", "node", "cluster"));
 
         // What is offered works.
         foreach (var candidate in candidates)
         {
-            (await shared.Admin.Get($"/api/agents/{Id(candidate)}")).Is(200);
+            (await server.Admin.Get($"/api/agents/{Id(candidate)}")).Is(200);
         }
     }
 
     [Fact]
     public async Task What_a_silent_host_said_last_is_not_shown_as_the_present()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var container = Some.Container();
-        await host.ConnectWith(shared.Server.Url, container);
-        Assert.Equal("running", (await shared.Admin.Get($"/api/agents/{Some.GuestId(host, container)}")).Text("status"));
-        await host.FallSilent(shared.Admin);
-        var guest = await shared.Admin.Get($"/api/agents/{Some.GuestId(host, container)}");
+        await host.ConnectWith(server.Url, container);
+        Assert.Equal("running", (await server.Admin.Get($"/api/agents/{Some.GuestId(host, container)}")).Text("status"));
+        await host.FallSilent(server.Admin);
+        var guest = await server.Admin.Get($"/api/agents/{Some.GuestId(host, container)}");
         Assert.Equal(("unknown", "its host does not report"), (guest.Text("status"), guest.Text("problem")));
     }
 
@@ -198,5 +199,5 @@ public sealed class AgentListTests(SharedServer shared)
     private static void Has(JsonElement row, JsonValueKind kind, params string[] fields) =>
         Assert.All(fields, field => Assert.True(row.TryGetProperty(field, out var value) && value.ValueKind == kind, $"{field} is not a {kind} in {row}"));
 
-    private async Task<JsonElement[]> List(string query) => [.. (await shared.Admin.Get($"/api/agents{query}")).Is(200).Json.EnumerateArray()];
+    private async Task<JsonElement[]> List(string query) => [.. (await server.Admin.Get($"/api/agents{query}")).Is(200).Json.EnumerateArray()];
 }

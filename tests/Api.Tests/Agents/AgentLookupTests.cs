@@ -119,7 +119,7 @@ public sealed class AgentLookupTests(SharedServer shared)
         Assert.Equal(JsonValueKind.Null, there.Json.GetProperty("problem").ValueKind);
         (await shared.Admin.Patch($"/api/agents/{id}", """{"platform_family":null}""")).Is(200);
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(id))).Is(202);
-        Assert.Equal(guest.Vmid, (await to.NextJob()).Vmid);
+        Assert.Equal(guest.Vmid, (await to.TakePatch(guest, "dry-run")).Vmid);
         Assert.True(from.HasNoJob());
     }
 

@@ -45,7 +45,7 @@ public sealed class SupportAndImageTests(SharedServer shared)
         (await shared.Admin.PostLikeCurl("/api/patches", $$"""{"filter":"id=='{{id}}'","mode":"dry-run"}""")).NamesField("filter");
         var both = $$"""{"filter":"proxmox_parent_host=='{{host.Id}}'","mode":"dry-run"}""";
         Assert.Equal(1, (await shared.Admin.PostLikeCurl("/api/patches", both)).Is(202).Json.GetProperty("targets").GetArrayLength());
-        await host.Report(Some.Success(await host.NextJob()));
+        await host.Report(Some.Success(await host.TakePatch(system, "dry-run")));
         (await shared.Admin.Patch($"/api/agents/{id}", """{"update_image":"yes"}""")).NamesField("update_image");
 
         var (code, said) = await Ctl("edit", id, "--update-image", "--paid-support-until", "2030-04-30");
@@ -53,7 +53,7 @@ public sealed class SupportAndImageTests(SharedServer shared)
         var row = await shared.Admin.Get($"/api/agents/{id}");
         Assert.Equal((true, "2030-04-30"), (row.Json.GetProperty("update_image").GetBoolean(), row.Text("paid_support_until")));
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(id))).Is(202);
-        await host.Report(Some.Success(await host.NextJob()));
+        await host.Report(Some.Success(await host.TakePatch(image, "dry-run")));
 
         (code, said) = await Ctl("edit", id, "--update-image", "false", "--paid-support-until", "none");
         Assert.Equal((0, $"{image.Name} has no paid support.\n{image.Name} is not updated."), (code, said));
@@ -61,7 +61,7 @@ public sealed class SupportAndImageTests(SharedServer shared)
 
         // Beside others it is named, and is no failure.
         var check = Ctl("check", id, Some.GuestId(host, system));
-        await host.Report(Some.Success(await host.NextJob()));
+        await host.Report(Some.Success(await host.TakePatch(system, "dry-run")));
         (code, said) = await check;
         Assert.True(code is 0, said);
         Assert.Contains("was made from an image", said, StringComparison.Ordinal);

@@ -4,57 +4,58 @@ using NannyOrleans.Api.Tests.Support;
 namespace NannyOrleans.Api.Tests.Batches;
 
 [NotQuick]
-public sealed class BatchTests(SharedServer shared)
+[Collection<Stepped>]
+public sealed class BatchTests(SteppedServer server)
 {
     private const string Path = "/api/patches/batches";
 
     [Fact]
     public async Task A_batch_for_later_waits_for_its_time_and_can_be_cancelled_until_then()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var (web, other) = (Some.Container(), Some.Container());
-        await host.ConnectWith(shared.Server.Url, web, other);
-        var tomorrow = (await Plan(other.Name, DateTimeOffset.UtcNow.AddDays(1))).Is(202).Text("id");
-        var soon = DateTimeOffset.UtcNow;
-        await Waiting.Until(
-            () => Plan(web.Name, soon = DateTimeOffset.UtcNow.AddSeconds(3)), one => one.Status is 202, "an order in time");
+        await host.ConnectWith(server.Url, web, other);
+        var tomorrow = (await Plan(other.Name, server.Now.AddDays(1))).Is(202).Text("id");
+        var soon = server.Now.AddSeconds(3);
+        (await Plan(web.Name, soon)).Is(202);
 
-        var job = await host.NextJob();
-        Assert.True(DateTimeOffset.UtcNow >= soon);
+        var job = await host.TakePatch(web, "apply");
+        Assert.True(server.Now >= soon);
         Assert.Equal((web.Vmid, soon.AddHours(4)), (job.Vmid, job.StartBy));
-        Assert.Contains(tomorrow, (await shared.Admin.Get($"{Path}/planned")).Is(200).Body);
-        var stranger = await shared.SignIn(("viewer", (await HostPeer.Register(shared.Admin, Some.Cluster())).Cluster.Value));
+        Assert.Contains(tomorrow, (await server.Admin.Get($"{Path}/planned")).Is(200).Body);
+        var stranger = await server.SignIn(("viewer", (await HostPeer.Register(server.Admin, Some.Cluster())).Cluster.Value));
         Assert.DoesNotContain(tomorrow, (await stranger.Get($"{Path}/planned")).Is(200).Body);
-        (await shared.Admin.Send("POST", $"{Path}/{tomorrow}/cancel")).Is(202);
-        Assert.DoesNotContain(tomorrow, (await shared.Admin.Get($"{Path}/planned")).Is(200).Body);
+        (await server.Admin.Send("POST", $"{Path}/{tomorrow}/cancel")).Is(202);
+        Assert.DoesNotContain(tomorrow, (await server.Admin.Get($"{Path}/planned")).Is(200).Body);
         (await Plan(web.Name, soon.AddDays(31))).NamesField("start_at");
-        (await shared.Admin.PostJson("/api/patches", new { agent_id = web.Name, mode = "apply", start_at = soon.AddDays(1) }))
+        (await server.Admin.PostJson("/api/patches", new { agent_id = web.Name, mode = "apply", start_at = soon.AddDays(1) }))
             .NamesField("start_at");
         Assert.True(host.HasNoJob());
 
         Task<Answer> Plan(string name, DateTimeOffset at) =>
-            shared.Admin.PostJson("/api/patches", new { agent_ids = new[] { name }, mode = "apply", start_at = at });
+            server.Admin.PostJson("/api/patches", new { agent_ids = new[] { name }, mode = "apply", start_at = at });
     }
 
     [Fact]
     public async Task A_list_of_ids_in_any_form_is_one_batch_with_each_targets_operation_or_refusal()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var (web, other, machine) = (Some.Container(), Some.Container(), Some.Machine());
-        await host.ConnectWith(shared.Server.Url, web, other, machine);
+        await host.ConnectWith(server.Url, web, other, machine);
         var ids = JsonSerializer.Serialize(new[] { Some.GuestId(host, web), web.Name, $"lxc-{other.Vmid}", Some.GuestId(host, machine), "nobody-of-this-name", host.Id.Value });
-        var asked = (await shared.Admin.PostLikeCurl("/api/patches", $$"""{"agent_ids":{{ids}},"mode":"dry-run","exclusions":["nginx"]}""")).Is(202);
+        var asked = (await server.Admin.PostLikeCurl("/api/patches", $$"""{"agent_ids":{{ids}},"mode":"dry-run","exclusions":["nginx"]}""")).Is(202);
         Assert.Equal($"{Path}/{asked.Text("id")}", asked.Header("Location"));
         Assert.Equal(("dry-run", "admin", 5), (asked.Text("mode"), asked.Text("requested_by"), asked.Json.GetProperty("total").GetInt32())); // two forms of one id are one
 
         foreach (var _ in (int[])[1, 2, 3])
         {
-            var job = await host.NextPatch(); // that of the host itself runs alone, before or after the others
+            var job = await host.TakeAnyPatch("dry-run"); // that of the host itself runs alone, before or after the others
             Assert.Equal(["nginx"], job.Exclusions);
             await host.Report(Some.Success(job));
         }
 
-        var done = await Waiting.Until(() => shared.Admin.Get($"{Path}/{asked.Text("id")}"), batch => batch.Json.GetProperty("done").GetBoolean(), "the batch to end");
+        var done = await server.Until(
+            () => server.Admin.Get($"{Path}/{asked.Text("id")}"), batch => batch.Json.GetProperty("done").GetBoolean(), "the batch to end");
         Assert.Equal((3, 2), (Count(done, "succeeded"), Count(done, "refused")));
         Assert.Equal(
             [
@@ -63,33 +64,33 @@ public sealed class BatchTests(SharedServer shared)
             ],
             Targets(done));
         var operation = done.Json.GetProperty("targets")[0].GetProperty("operation_id").GetString();
-        Assert.Equal(Some.GuestId(host, web), (await shared.Admin.Get($"/api/patches/{operation}")).Is(200).Text("agent_id"));
+        Assert.Equal(Some.GuestId(host, web), (await server.Admin.Get($"/api/patches/{operation}")).Is(200).Text("agent_id"));
     }
 
     [Fact]
     public async Task A_filter_selects_what_the_list_of_agents_would()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var (web, other) = (Some.Container(), Some.Container());
-        await host.ConnectWith(shared.Server.Url, web, other, Some.Machine());
-        var asked = (await shared.Admin.PostLikeCurl("/api/patches", $$"""{"filter":"proxmox_parent_host=='{{host.Id}}' && proxmox_type=='lxc'","mode":"apply"}""")).Is(202);
+        await host.ConnectWith(server.Url, web, other, Some.Machine());
+        var asked = (await server.Admin.PostLikeCurl("/api/patches", $$"""{"filter":"proxmox_parent_host=='{{host.Id}}' && proxmox_type=='lxc'","mode":"apply"}""")).Is(202);
         Assert.Equal(new[] { Some.GuestId(host, web), Some.GuestId(host, other) }.Order(StringComparer.Ordinal), Targets(asked).Select(target => target.Id).Order(StringComparer.Ordinal));
-        await host.NextJob();
-        await host.NextJob();
+        await host.TakePatch(web, "apply");
+        await host.TakePatch(other, "apply");
     }
 
     [Fact]
     public async Task A_cancelled_batch_says_so_and_is_audited()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var web = Some.Container();
-        await host.ConnectWith(shared.Server.Url, web);
-        var id = (await shared.Admin.PostLikeCurl("/api/patches", $$"""{"agent_ids":["{{Some.GuestId(host, web)}}"],"mode":"dry-run"}""")).Is(202).Text("id");
-        var cancelled = (await shared.Admin.PostLikeCurl($"{Path}/{id}/cancel", "")).Is(202);
+        await host.ConnectWith(server.Url, web);
+        var id = (await server.Admin.PostLikeCurl("/api/patches", $$"""{"agent_ids":["{{Some.GuestId(host, web)}}"],"mode":"dry-run"}""")).Is(202).Text("id");
+        var cancelled = (await server.Admin.PostLikeCurl($"{Path}/{id}/cancel", "")).Is(202);
         Assert.True(cancelled.Json.GetProperty("cancelled").GetBoolean());
         Assert.Equal(0, Count(cancelled, "waiting"));
-        (await shared.Admin.PostLikeCurl($"{Path}/{id}/cancel", "")).Is(202);
-        Assert.Contains((await shared.Admin.Get($"/api/audit?target={id}")).Json.EnumerateArray(), entry => entry.GetProperty("action").GetString() is "cancel-batch");
+        (await server.Admin.PostLikeCurl($"{Path}/{id}/cancel", "")).Is(202);
+        Assert.Contains((await server.Admin.Get($"/api/audit?target={id}")).Json.EnumerateArray(), entry => entry.GetProperty("action").GetString() is "cancel-batch");
     }
 
     [Theory]
@@ -105,13 +106,13 @@ public sealed class BatchTests(SharedServer shared)
     [InlineData("""{"filter":"name=='no guest of this name'","mode":"apply"}""", "filter")]
     [InlineData("""{"agent_ids":["a"],"mode":"now"}""", "mode")]
     public async Task A_request_that_is_not_whole_is_refused_by_the_fields_name(string body, string field) =>
-        (await shared.Admin.PostLikeCurl("/api/patches", body)).NamesField(field);
+        (await server.Admin.PostLikeCurl("/api/patches", body)).NamesField(field);
 
     [Fact]
     public async Task There_is_a_most_of_targets()
     {
         var ids = JsonSerializer.Serialize(Enumerable.Range(0, 10_001).Select(i => $"{i}"));
-        (await shared.Admin.PostLikeCurl("/api/patches", $$"""{"agent_ids":{{ids}},"mode":"apply"}""")).NamesField("agent_ids");
+        (await server.Admin.PostLikeCurl("/api/patches", $$"""{"agent_ids":{{ids}},"mode":"apply"}""")).NamesField("agent_ids");
     }
 
     [Theory]
@@ -119,8 +120,8 @@ public sealed class BatchTests(SharedServer shared)
     [InlineData("01M83HW1FS84TGPXTCYJ45S8G9")]
     public async Task A_batch_that_never_was_is_not_found(string id)
     {
-        (await shared.Admin.Get($"{Path}/{id}")).IsProblem(404, "not-found");
-        (await shared.Admin.PostLikeCurl($"{Path}/{id}/cancel", "")).IsProblem(404, "not-found");
+        (await server.Admin.Get($"{Path}/{id}")).IsProblem(404, "not-found");
+        (await server.Admin.PostLikeCurl($"{Path}/{id}/cancel", "")).IsProblem(404, "not-found");
     }
 
     private static int Count(Answer batch, string status) => batch.Json.GetProperty("counts").TryGetProperty(status, out var count) ? count.GetInt32() : 0;

@@ -23,7 +23,7 @@ public sealed class DownloadRequestTests(SharedServer shared)
         await host.ReportInventory(Some.Inventory(host, web, off) with { Capabilities = [Capability.Downloads] });
         Assert.Contains(JobCode.ContainerNotRunning, (await Ask(off)).Is(409).Body);
         var id = (await Ask(web)).Is(202).Text("operation_id");
-        var job = Assert.IsType<PatchGuest>(await host.NextJob());
+        var job = await host.TakePatch(web, "dry-run");
         Assert.True(job is { Mode: PatchMode.DryRun, Gentle: true, KeepDownloadUntil: not null });
 
         var report = Some.Success(job);

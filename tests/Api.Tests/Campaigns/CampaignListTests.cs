@@ -4,20 +4,21 @@ namespace NannyOrleans.Api.Tests.Campaigns;
 
 /// <summary>The campaigns of all clusters as one list.</summary>
 [NotQuick]
-public sealed class CampaignListTests(SharedServer shared)
+[Collection<Stepped>]
+public sealed class CampaignListTests(SteppedServer server)
 {
     [Fact]
     public async Task All_that_a_person_sees_are_one_list_in_pages_the_newest_first_and_those_of_others_are_not_there()
     {
-        await using var one = await HostPeer.Register(shared.Admin, Some.Cluster());
-        await using var two = await HostPeer.Register(shared.Admin, Some.Cluster());
-        await using var third = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var one = await HostPeer.Register(server.Admin, Some.Cluster());
+        await using var two = await HostPeer.Register(server.Admin, Some.Cluster());
+        await using var third = await HostPeer.Register(server.Admin, Some.Cluster());
         var (first, second, others) = (await Start(one), await Start(two), await Start(third));
-        var who = await shared.SignIn(("viewer", one.Cluster.Value), ("operator", two.Cluster.Value));
+        var who = await server.SignIn(("viewer", one.Cluster.Value), ("operator", two.Cluster.Value));
         await Ends(one, first);
         var again = await Start(one);
-        (await shared.Admin.PostLikeCurl($"{Path(two)}/{second}/pause", "")).Is(202);
-        await Waiting.Until(() => who.Get("/api/campaigns?ended=false"), list => list.Json.EnumerateArray().Any(campaign => campaign.GetProperty("status").GetString() is "paused"), "the pause in history");
+        (await server.Admin.PostLikeCurl($"{Path(two)}/{second}/pause", "")).Is(202);
+        Assert.Contains("\"status\":\"paused\"", (await who.Get("/api/campaigns?ended=false")).Body, StringComparison.Ordinal);
 
         Assert.Equal($"3: {again} {second} {first}", await Listed(who, ""));
         Assert.Equal($"1: {first}", await Listed(who, "?ended=true"));
@@ -30,8 +31,8 @@ public sealed class CampaignListTests(SharedServer shared)
         Assert.Equal("0:", await Listed(who, $"?cluster={third.Cluster}")); // as if it were not there
         (await who.Get($"/api/campaigns?cluster={Uri.EscapeDataString(third.ClusterName)}")).IsProblem(404, "not-found");
 
-        Assert.Equal($"1: {others}", await Listed(await shared.SignIn(("approver", third.Cluster.Value)), ""));
-        var all = (await Listed(shared.Admin, "?per_page=1000")).Split(' ');
+        Assert.Equal($"1: {others}", await Listed(await server.SignIn(("approver", third.Cluster.Value)), ""));
+        var all = (await Listed(server.Admin, "?per_page=1000")).Split(' ');
         Assert.Equal($"{all.Length - 1}:", all[0]);
         Assert.Equal([again, others, second, first], all.Where(id => id == again || id == first || id == second || id == others));
 
@@ -54,7 +55,7 @@ public sealed class CampaignListTests(SharedServer shared)
     [InlineData("?limit=1", "limit")] // the cluster's list has it
     public async Task A_parameter_that_is_wrong_is_named(string query, string field)
     {
-        var answer = await shared.Admin.Get($"/api/campaigns{query}");
+        var answer = await server.Admin.Get($"/api/campaigns{query}");
         if (field.Length is 0)
         {
             answer.Is(200);
@@ -71,15 +72,15 @@ public sealed class CampaignListTests(SharedServer shared)
     [InlineData("' OR 1=1 --")]
     [InlineData("c0123")]
     public async Task A_cluster_that_is_not_there_has_no_list_that_could_be_empty(string cluster) =>
-        (await shared.Admin.Get($"/api/campaigns?cluster={Uri.EscapeDataString(cluster)}")).IsProblem(404, "not-found");
+        (await server.Admin.Get($"/api/campaigns?cluster={Uri.EscapeDataString(cluster)}")).IsProblem(404, "not-found");
 
     [Fact]
     public async Task A_name_that_several_clusters_have_means_none_of_them()
     {
         var name = $"lab-{Guid.NewGuid():N}";
-        await using var one = await HostPeer.Register(shared.Admin, Some.Cluster(), clusterName: name);
-        await using var two = await HostPeer.Register(shared.Admin, Some.Cluster(), clusterName: name);
-        (await shared.Admin.Get($"/api/campaigns?cluster={name}")).IsProblem(409, "ambiguous-id");
+        await using var one = await HostPeer.Register(server.Admin, Some.Cluster(), clusterName: name);
+        await using var two = await HostPeer.Register(server.Admin, Some.Cluster(), clusterName: name);
+        (await server.Admin.Get($"/api/campaigns?cluster={name}")).IsProblem(409, "ambiguous-id");
     }
 
     private static string Path(HostPeer host) => $"/api/clusters/{host.Cluster}/campaigns";
@@ -87,19 +88,19 @@ public sealed class CampaignListTests(SharedServer shared)
     // Its conditions never hold: it waits until somebody ends it.
     private async Task<string> Start(HostPeer host)
     {
-        await host.Connect(shared.Server.Url);
+        await server.Pass(TimeSpan.FromSeconds(1)); // they are listed by their start
+        await host.Connect(server.Url);
         await host.ReportInventory(Some.Healthy(host) with
         {
             Host = Some.Healthy(host).Host! with { RunningTasks = ["backup of CT 100"] },
         });
-        return (await shared.Admin.PostLikeCurl(Path(host), """{"mode":"apply"}""")).Is(202).Text("id");
+        return (await server.Admin.PostLikeCurl(Path(host), """{"mode":"apply"}""")).Is(202).Text("id");
     }
 
     private async Task Ends(HostPeer host, string id)
     {
-        (await shared.Admin.PostLikeCurl($"{Path(host)}/{id}/abort", "")).Is(202);
-        await Waiting.Until(
-            () => shared.Admin.Get($"/api/campaigns?ended=true&cluster={host.Cluster}"), list => list.Json.EnumerateArray().Any(campaign => campaign.GetProperty("id").GetString() == id), "the end in history");
+        (await server.Admin.PostLikeCurl($"{Path(host)}/{id}/abort", "")).Is(202);
+        await server.Until(() => Listed(server.Admin, $"?ended=true&cluster={host.Cluster}"), ended => ended == $"1: {id}", "its end");
     }
 
     private static async Task<string> Listed(Caller who, string query)

@@ -3,6 +3,7 @@ using NannyOrleans.Contracts.Campaigns;
 using NannyOrleans.Ctl.Campaigns;
 using NannyOrleans.Domain.Campaigns;
 using NannyOrleans.Protocol.Ids;
+using NannyOrleans.Protocol.Inventories;
 using NannyOrleans.Protocol.Jobs;
 using Spectre.Console;
 
@@ -83,22 +84,14 @@ public sealed class CtlTests(SharedServer shared)
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         var (cluster, path) = (host.Cluster.Value, $"/api/clusters/{host.Cluster}/campaigns");
         await host.Connect(shared.Server.Url);
-        await Report();
+        await host.ReportInventory(Inventory());
         Assert.Contains("1. pve1: drained for you", (await Ctl("rolling-update", "plan", cluster, "--by-hand")).Said,
             StringComparison.Ordinal);
         var later = new { mode = "apply", by_hand = true, start_at = DateTimeOffset.UtcNow.AddDays(1) };
         Assert.Contains("waits for a user", (await shared.Admin.PostJson($"{path}/planned", later)).Is(400).Body,
             StringComparison.Ordinal);
 
-        using var stop = new CancellationTokenSource();
-        _ = Task.Run(async () =>
-        {
-            while (!stop.IsCancellationRequested)
-            {
-                await host.NextDiscover();
-                await Report();
-            }
-        }, CancellationToken.None);
+        host.AnswerDiscovers(Inventory);
         await using var start = Start("rolling-update", "start", cluster, "--mode", "apply", "--by-hand", "--settle-seconds", "0");
         var command = $"When you are done: nannyctl rolling-update approve {cluster} pve1";
         await Waiting.Until(() => Task.FromResult(start.Log), log => log.Contains(command, StringComparison.Ordinal), "the command");
@@ -112,11 +105,9 @@ public sealed class CtlTests(SharedServer shared)
 
         Assert.Equal(0, (await Ctl("rolling-update", "approve", cluster, "pve1")).Code);
         Assert.Equal(0, await start.Exit());
-        await stop.CancelAsync();
         Assert.True(host.HasNoJob());
 
-        Task Report() =>
-            host.ReportInventory(Some.Healthy(host) with { Host = Some.Healthy(host).Host! with { HasUnfinishedPackages = false } });
+        Inventory Inventory() => Some.Healthy(host) with { Host = Some.Healthy(host).Host! with { HasUnfinishedPackages = false } };
     }
 
     [Fact]
@@ -133,23 +124,13 @@ public sealed class CtlTests(SharedServer shared)
         Assert.Contains("1. pve1: 3 updates", said, StringComparison.Ordinal);
         Assert.Contains("There is no other node to migrate to.", said, StringComparison.Ordinal);
 
-        using var stop = new CancellationTokenSource();
-        var reports = Task.Run(async () =>
-        {
-            while (!stop.IsCancellationRequested)
-            {
-                await host.NextDiscover();
-                await host.ReportInventory(Some.Healthy(host));
-            }
-        }, CancellationToken.None);
+        host.AnswerDiscovers(() => Some.Healthy(host));
         await using var start = Start("campaign", "start", host.Cluster.Value,
             "--settle-seconds", "0", "--exclude", "nginx", "--exclude", "lib*");
-        var job = await host.NextJob<PatchHost>();
-        Assert.Equal(PatchMode.Apply, job.Mode);
+        var job = await host.TakeOwnPatch("apply");
         Assert.Equal(["lib*", "nginx"], job.Exclusions.Order());
         await host.Report(Some.Success(job));
         Assert.Equal(0, await start.Exit());
-        await stop.CancelAsync();
         Assert.Contains("pve1      update node    Updating pve1.", start.Log, StringComparison.Ordinal);
         Assert.Contains("completed: pve1 done", start.Lines[^1], StringComparison.Ordinal);
 

@@ -4,7 +4,6 @@ namespace NannyOrleans.Api.Tests.Campaigns;
 
 /// <summary>Rolling updates that start later, through the API.</summary>
 [NotQuick]
-[Collection(Http.AccessTests.PausesSchedules)]
 public sealed class PlannedCampaignTests(SharedServer shared)
 {
     private const string List = "/api/campaigns/planned";

@@ -27,9 +27,9 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         Assert.Equal((0, $"{name} of {old.ClusterName} is replaced."), await Ctl("host", "replace", name, "--yes"));
 
         var check = Ctl("check", web.Name);
-        await host.Report(Some.Success(await host.NextJob()));
+        await host.Report(Some.Success(await host.TakePatch(web, "dry-run")));
         var restart = Ctl("restart", web.Name, "--yes");
-        await host.Report(new((await host.NextJob<RebootGuest>()).Id, JobOutcome.Succeeded, null));
+        await host.Report(new((await host.Take<RebootGuest>(web.Name)).Id, JobOutcome.Succeeded, null));
         Assert.Equal((0, 0), ((await check).Code, (await restart).Code));
         Assert.Equal((0, $"{name} is revoked."), await Ctl("host", "revoke", name, "--yes"));
         Assert.Equal((0, $"{name} is forgotten."), await Ctl("forget", name, "--yes"));
@@ -78,7 +78,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         async Task Patch(string mode, Evidence? evidence)
         {
             (await shared.Admin.PostJson("/api/patches", new { agent_id = Some.GuestId(host, files), mode })).Is(202);
-            await host.Report(Some.Success(await host.NextPatch()) with { Evidence = evidence });
+            await host.Report(Some.Success(await host.TakePatch(files.Name, mode)) with { Evidence = evidence });
         }
     }
 
@@ -93,17 +93,17 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         var plans = new Dictionary<Protocol.Ids.Vmid, string?>();
         for (var i = 0; i < 3; i++)
         {
-            var look = await host.NextJob();
+            var look = await host.TakeAnyPatch("dry-run");
             Assert.Equal((PatchMode.DryRun, true, "mc"), (look.Mode, look.SecurityOnly, Assert.Single(look.Exclusions)));
-            await host.Report(look.Vmid == idle.Vmid ? Some.Success(look) with { StandardOutput = """{"mode":"dry-run","packages":[],"kept_back":[],"held":[],"removed":[],"failed":[],"reboot_required":false,"warnings":[]}""" } : Some.Success(look));
+            await host.Report(look.Target == idle.Vmid ? Some.Success(look) with { StandardOutput = """{"mode":"dry-run","packages":[],"kept_back":[],"held":[],"removed":[],"failed":[],"reboot_required":false,"warnings":[]}""" } : Some.Success(look));
         }
 
         for (var i = 0; i < 2; i++)
         {
-            var apply = await host.NextJob();
+            var apply = await host.TakeAnyPatch("apply");
             Assert.Equal((PatchMode.Apply, true, "mc"), (apply.Mode, apply.SecurityOnly, Assert.Single(apply.Exclusions)));
-            plans[apply.Vmid] = apply.Plan;
-            await host.Report(apply.Vmid == good.Vmid
+            plans[apply.Target!.Value] = apply.Plan;
+            await host.Report(apply.Target == good.Vmid
                 ? Some.Success(apply)
                 : new(apply.Id, JobOutcome.Failed, null)
                 {
@@ -178,7 +178,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         await host.ConnectWith(shared.Server.Url, web);
         var id = (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, web), "apply"))).Is(202)
             .Text("operation_id");
-        var job = await host.NextJob();
+        var job = await host.TakePatch(web, "apply");
         await using var follow = Start("task", id, "--follow");
         await host.Call(AgentHub.ReportOutput, new JobOutput(job.Id, OutputChannel.StandardError, 0, 10, "\u001b[2JHit:1\n"));
         Assert.Equal("?[2JHit:1", await follow.Line("Hit:1"));
@@ -187,7 +187,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         Assert.Matches($"{web.Name} .* Installation .* succeeded .* {id}", follow.Log);
 
         await using var diagnose = Start("diagnose", web.Name);
-        var look = await host.NextJob<Diagnose>();
+        var look = await host.Take<Diagnose>(web.Name);
         await host.Report(new(look.Id, JobOutcome.Succeeded, null)
         {
             StandardOutput =
@@ -236,8 +236,8 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         await host.ConnectWith(shared.Server.Url, web);
 
         var install = Ctl("install", web.Name, "--only", "nginx", "--yes");
-        await host.Report(Some.Success(await host.NextJob()));
-        var installation = await host.NextJob();
+        await host.Report(Some.Success(await host.TakePatch(web, "dry-run")));
+        var installation = await host.TakePatch(web, "apply");
         Assert.Equal((PatchMode.Apply, "only::nginx"), (installation.Mode, Assert.Single(installation.Exclusions)));
         await host.Report(Some.Success(installation));
         var (code, said) = await install;
@@ -248,7 +248,7 @@ public sealed class CtlCommandTests(SharedServer shared) : IDisposable
         const string Nothing = """
             {"mode":"dry-run","packages":[],"kept_back":[],"held":[],"removed":[],"failed":[],"reboot_required":false,"warnings":[]}
             """;
-        await host.Report(Some.Success(await host.NextJob()) with { StandardOutput = Nothing });
+        await host.Report(Some.Success(await host.TakePatch(web, "dry-run")) with { StandardOutput = Nothing });
         (code, said) = await install;
         Assert.Equal(1, code);
         Assert.Matches("(?s)not-pending.*The check has found no update of vim", said);

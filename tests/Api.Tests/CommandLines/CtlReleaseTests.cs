@@ -44,13 +44,13 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         var db = PlayedUpgrades.Container($"db-{Some.Vmid()}");
         await using var host = await Connect(db);
         await using var upgrade = Start("start", db.Name, "--rehearse", "--yes");
-        await host.Report(PlayedUpgrades.Listed(await host.NextJob()) with { Rehearsal = PlayedUpgrades.Partial });
+        await host.Report(PlayedUpgrades.Listed(await host.TakePatch(db, "dry-run")) with { Rehearsal = PlayedUpgrades.Partial });
         Assert.Equal(5, await upgrade.Exit());
         Assert.Matches("Debian 12 .* partly tried", upgrade.Log);
         Assert.Contains("Not tried on the copy: tcp port 5432", upgrade.Log);
 
         await using var install = Program("install", db.Name, "--rehearse", "--yes");
-        await host.Report(Some.Success(await host.NextJob()) with { Rehearsal = PlayedUpgrades.Partial });
+        await host.Report(Some.Success(await host.TakePatch(db, "dry-run")) with { Rehearsal = PlayedUpgrades.Partial });
         Assert.Equal(1, await install.Exit());
         Assert.Contains("It was only partly tried", install.Log);
         Assert.True(host.HasNoJob());
@@ -65,13 +65,13 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         Obstacle dovecot = new("dovecot", "It does not start.", "Convert it.", Blocks: false);
 
         await using var csv = Start("plan", mail.Name, "-o", "csv");
-        await host.Report(PlayedUpgrades.Listed(await host.NextJob(), dovecot));
+        await host.Report(PlayedUpgrades.Listed(await host.TakePatch(mail, "dry-run"), dovecot));
         Assert.Equal(0, await csv.Exit());
         Assert.Contains("\"ready, 1 warning\"", csv.Log);
 
         await using var first = Start("start", mail.Name, "--yes");
-        await host.Report(PlayedUpgrades.Listed(await host.NextJob(), dovecot));
-        var undone = await host.NextJob();
+        await host.Report(PlayedUpgrades.Listed(await host.TakePatch(mail, "dry-run"), dovecot));
+        var undone = await host.TakePatch(mail, "apply");
         await host.Report(PlayedUpgrades.Upgraded(undone) with { Evidence = worse with { RolledBack = true } });
         Assert.Equal(1, await first.Exit());
         Assert.Null(undone.Protection!.Policy.Rollback);
@@ -79,9 +79,9 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         Assert.Contains($"start {mail.Name} --again --keep-if-worse", first.Log);
 
         await using var second = Start("start", mail.Name, "--again", "--keep-if-worse", "--yes");
-        var plan = await host.NextJob();
+        var plan = await host.TakePatch(mail, "dry-run");
         await host.Report(PlayedUpgrades.Listed(plan, dovecot));
-        var kept = await host.NextJob();
+        var kept = await host.TakePatch(mail, "apply");
         await host.Report(PlayedUpgrades.Upgraded(kept) with { Evidence = worse });
         Assert.Equal(1, await second.Exit());
         Assert.Contains($"release:debian released on {mail.Name}.", second.Log);
@@ -123,11 +123,11 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         await using var program = Start("start", "--cluster", host.ClusterName, "--yes");
         for (var answered = 0; answered < 2; answered++)
         {
-            var plan = await host.NextJob();
-            await host.Report(PlayedUpgrades.Listed(plan, plan.Vmid == wiki.Vmid ? PlayedUpgrades.ThirdParty : PlayedUpgrades.Postgres));
+            var plan = await host.TakeAnyPatch("dry-run");
+            await host.Report(PlayedUpgrades.Listed(plan, plan.Target == wiki.Vmid ? PlayedUpgrades.ThirdParty : PlayedUpgrades.Postgres));
         }
 
-        var upgrade = await host.NextJob();
+        var upgrade = await host.TakePatch(shop, "apply");
         await host.Report(PlayedUpgrades.Installing(upgrade));
         await program.Line("shop: step 3 of 4");
         await host.Report(PlayedUpgrades.Upgraded(upgrade));
@@ -156,12 +156,12 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         Assert.Equal("Debian 12", JsonElement.Parse(list.Log)[0].GetProperty("upgrade_to").GetString());
 
         await using var careful = Start("upgrade", mail.Name, "--rehearse", "--yes");
-        await host.Report(PlayedUpgrades.Listed(await host.NextJob()) with { Rehearsal = PlayedUpgrades.Broke });
+        await host.Report(PlayedUpgrades.Listed(await host.TakePatch(mail, "dry-run")) with { Rehearsal = PlayedUpgrades.Broke });
         Assert.Equal(1, await careful.Exit());
         Assert.Contains("Failing on the copy afterwards: unit dovecot.service (failed).", careful.Log);
 
         await using var later = Start("start", mail.Name, "--at", "2d", "--yes");
-        await host.Report(PlayedUpgrades.Listed(await host.NextJob()));
+        await host.Report(PlayedUpgrades.Listed(await host.TakePatch(mail, "dry-run")));
         Assert.Equal(0, await later.Exit());
         Assert.Contains("Warning: It failed on a copy", later.Log);
         Assert.True(host.HasNoJob());
@@ -179,7 +179,7 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         var web = Some.Container();
         await using var host = await Connect(web);
         await using var check = Program("check", web.Name, "--rehearse");
-        var job = await host.NextJob();
+        var job = await host.TakePatch(web, "dry-run");
         await host.Report(Some.Success(job) with { Rehearsal = PlayedUpgrades.Worked });
         Assert.Equal(0, await check.Exit());
         Assert.True(job is { Mode: PatchMode.DryRun, Rehearse: true, IsOfRelease: false });
@@ -200,7 +200,7 @@ public sealed class CtlReleaseTests(SharedServer shared) : IDisposable
         var web = PlayedUpgrades.Container($"web-{Some.Vmid()}");
         await using var host = await Connect(web);
         await using var rehearsal = Program([.. command, web.Name, "--pause-ha"]);
-        var job = await host.NextJob();
+        var job = await host.TakePatch(web, "dry-run");
         await host.Report(new(job.Id, JobOutcome.Failed, "No copy can be made.") { Code = JobCode.NoCopy });
 
         Assert.True(job is { Rehearse: true, PauseHa: true });

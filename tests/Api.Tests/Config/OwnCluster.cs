@@ -7,7 +7,7 @@ using NannyOrleans.Ctl.Config;
 namespace NannyOrleans.Api.Tests.Config;
 
 /// <summary>
-/// A cluster on the shared server with five containers. In a text, OWN stands for its name. The container docs has the tag OWN-docs, and
+/// A cluster on a test server with five containers. In a text, OWN stands for its name. The container docs has the tag OWN-docs, and
 /// all have OWN.
 /// </summary>
 internal sealed class OwnCluster(Caller admin, HostPeer host) : IAsyncDisposable
@@ -17,13 +17,13 @@ internal sealed class OwnCluster(Caller admin, HostPeer host) : IAsyncDisposable
 
     public string Name => host.ClusterName;
 
-    public static async Task<OwnCluster> Make(SharedServer shared)
+    public static async Task<OwnCluster> Make(TestedServer server)
     {
-        var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var name = host.ClusterName;
         var others = Enumerable.Range(0, 4).Select(_ => Some.Container() with { Tags = [name] });
-        await host.ConnectWith(shared.Server.Url, [Some.Container("docs") with { Tags = [name, $"{name}-docs"] }, .. others]);
-        return new(shared.Admin, host);
+        await host.ConnectWith(server.Url, [Some.Container("docs") with { Tags = [name, $"{name}-docs"] }, .. others]);
+        return new(server.Admin, host);
     }
 
     public static JsonObject Request(string yaml) => new() { ["document"] = YamlFile.Read(Encoding.UTF8.GetBytes(yaml)).Document };

@@ -9,7 +9,8 @@ namespace NannyOrleans.Api.Tests.Config;
 
 /// <summary>A change that reaches more machines says how many. The dashboard and nannyctl show the notices of the API.</summary>
 [NotQuick]
-public sealed class ReachTests(SharedServer shared)
+[Collection<Stepped>]
+public sealed class ReachTests(SteppedServer server)
 {
     private const string Group = "groups:\n  - {name: OWN, tags: [OWN-docs]}\n";
     private const string Schedule = "schedules:\n  - name: OWN\n    when: 0 0 29 2 *\n    clusters: [OWN]\n    ";
@@ -32,7 +33,7 @@ public sealed class ReachTests(SharedServer shared)
     [InlineData(Rule, "groups: [OWN]", "", "1 machine -> 6 machines (all in its clusters)")]
     public async Task The_difference_of_a_file_counts_them(string entry, string before, string after, string? reach)
     {
-        await using var cluster = await OwnCluster.Make(shared);
+        await using var cluster = await OwnCluster.Make(server);
         await cluster.Apply(entry + before);
 
         var plan = await cluster.PlanOf(entry + after);
@@ -45,7 +46,7 @@ public sealed class ReachTests(SharedServer shared)
     [Fact]
     public async Task A_wider_group_names_the_schedules_and_permissions_that_grow_with_it_in_a_file_and_in_a_request()
     {
-        await using var cluster = await OwnCluster.Make(shared);
+        await using var cluster = await OwnCluster.Make(server);
         await cluster.Apply(Group + Guests + "groups: [OWN]");
         Assert.Equal(
             "The permission for commands reaches more machines: +1.",
@@ -66,8 +67,8 @@ public sealed class ReachTests(SharedServer shared)
         // A smaller group takes its "no" away from the others.
         var smaller = await cluster.Put("groups/OWN", """{"tags":["OWN-docs"]}""");
         Assert.Equal("The permission to ask registries reaches more machines: +4.", Growth(smaller));
-        (await shared.Admin.Send("DELETE", $"/api/schedules/{cluster.Name}")).Is(204);
-        var removed = (await shared.Admin.Send("DELETE", $"/api/groups/{cluster.Name}")).Is(204);
+        (await server.Admin.Send("DELETE", $"/api/schedules/{cluster.Name}")).Is(204);
+        var removed = (await server.Admin.Send("DELETE", $"/api/groups/{cluster.Name}")).Is(204);
         Assert.Equal("The permission to ask registries reaches more machines: +1.", Growth(removed.Header("X-Notice")!));
     }
 
@@ -78,7 +79,7 @@ public sealed class ReachTests(SharedServer shared)
     [InlineData("notifications/rules", "Rule", 6, """ "digest":"0 0 29 2 *" """)]
     public async Task A_request_counts_them_in_its_notice(string list, string kind, int all, string fields)
     {
-        await using var cluster = await OwnCluster.Make(shared);
+        await using var cluster = await OwnCluster.Make(server);
         await cluster.Apply(Group + Guests + "groups: [OWN]");
         var narrow = $$"""{{{fields}},"clusters":["OWN"],"groups":["OWN"]}""";
         await cluster.Put($"{list}/OWN", narrow);

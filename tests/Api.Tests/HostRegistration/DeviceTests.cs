@@ -135,7 +135,7 @@ public sealed class DeviceTests(SharedServer shared)
         var web = Some.Container();
         await host.ConnectWith(shared.Server.Url, web);
         var running = (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, web)))).Is(202).Text("operation_id");
-        var job = await host.NextJob();
+        var job = await host.TakePatch(web, "dry-run");
         (await shared.Admin.PostLikeCurl($"/api/agents/{Some.GuestId(host, web)}/revoke", "")).IsProblem(409, "no-agent");
         (await shared.Admin.PostLikeCurl($"/api/agents/{host.Id}/revoke", "")).Is(204);
         await host.Closed.Within("the connection to be cut");

@@ -29,7 +29,7 @@ public sealed class PinnedKeyTests(SharedServer shared)
         var web = Some.Container();
         await host.ConnectWith(shared.Server.Url, web);
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, web)))).Is(202);
-        var script = (await host.NextJob()).Script;
+        var script = (await host.TakePatch(web, "dry-run")).Script;
         Assert.Equal(ScriptSigner.Catalogue, script.Signer);
         var (text, signature) = (Encoding.UTF8.GetBytes(ScriptSignature.Text(script)), Convert.FromBase64String(script.Signature!));
         Assert.True(catalogue.VerifyData(text, signature, HashAlgorithmName.SHA256, DSASignatureFormat.Rfc3279DerSequence));

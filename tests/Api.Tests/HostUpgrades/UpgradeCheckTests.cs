@@ -23,7 +23,7 @@ public sealed class UpgradeCheckTests(SharedServer shared)
         await Connect(old, "9.2.11", []);
 
         var started = await Start(new { cluster = host.ClusterName });
-        var job = await host.NextJob<Diagnose>();
+        var job = await host.TakeOwn<Diagnose>();
         Assert.True(job is { UpgradeCheck: true, Vmid: null });
         Assert.Equal("unsupported-job", started[1].GetProperty("refusal").GetProperty("code").GetString());
         Assert.Equal(job.Id.Value, (await Start(new { agent_id = host.Id.Value }))[0].GetProperty("operation_id").GetString());
@@ -103,7 +103,7 @@ public sealed class UpgradeCheckTests(SharedServer shared)
     }
 
     private static async Task Answer(HostPeer host, string output) =>
-        await host.Report(new((await host.NextJob<Diagnose>()).Id, JobOutcome.Succeeded, null) { StandardOutput = output });
+        await host.Report(new((await host.TakeOwn<Diagnose>()).Id, JobOutcome.Succeeded, null) { StandardOutput = output });
 
     private async Task Connect(HostPeer host, string version, IReadOnlyList<string> capabilities)
     {

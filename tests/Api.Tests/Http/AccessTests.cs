@@ -8,13 +8,11 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.Http;
 
 /// <summary>Who may call what, for every endpoint there is: one that is in no list here fails a test.</summary>
+/// <remarks>Trying a role pauses all schedules, so it needs a server of its own. What depends on Kestrel uses the shared one.</remarks>
 [NotQuick]
-[Collection(PausesSchedules)]
-public sealed class AccessTests(SharedServer shared)
+[Collection<Stepped>]
+public sealed class AccessTests(SteppedServer server, SharedServer shared)
 {
-    /// <summary>These tests really pause all schedules of the shared server. Tests that need them to run take turns with them.</summary>
-    public const string PausesSchedules = "the pause of all schedules";
-
     private static readonly string[] ForEverybody = ["GET /healthz", "GET /readyz", "POST /api/session"];
 
     private static readonly string[] ForAgents = ["GET /api/scripts/{name}/content"];
@@ -271,8 +269,8 @@ public sealed class AccessTests(SharedServer shared)
     [InlineData("administrator", true)]
     public async Task A_role_opens_what_is_its_and_nothing_else(string role, bool ofOneCluster)
     {
-        var cluster = ofOneCluster ? (await HostPeer.Register(shared.Admin, Some.Cluster())).Cluster.Value : null;
-        var caller = await shared.SignIn(role is "" ? [] : [(role, cluster)]);
+        var cluster = ofOneCluster ? (await HostPeer.Register(server.Admin, Some.Cluster())).Cluster.Value : null;
+        var caller = await server.SignIn(role is "" ? [] : [(role, cluster)]);
         foreach (var (endpoint, needed) in ForPeople.Concat(HiddenForPeople).Where(one => one.Key is not SignOut))
         {
             var answer = await Call(caller, endpoint);
@@ -293,19 +291,19 @@ public sealed class AccessTests(SharedServer shared)
         }
 
         // To let a host in is to trust it.
-        var code = await HostPeer.AskForCode(shared.Anonymous, Some.Cluster().Value, "pve1", "pve1", "lab");
+        var code = await HostPeer.AskForCode(server.Anonymous, Some.Cluster().Value, "pve1", "pve1", "lab");
         (await caller.PostForm("/device", ("user_code", code.Text("user_code")), ("decision", "deny"))).Is(role is "administrator" && !ofOneCluster ? 302 : 403);
         (await Call(caller, SignOut)).Is(204);
     }
 
     [Fact] // Where nothing is mapped either: what exists is not told to strangers.
     public async Task Without_a_token_an_address_that_is_not_there_looks_like_one_that_is() =>
-        (await shared.Anonymous.Get("/api/nothing")).IsProblem(401, "unauthorized");
+        (await server.Anonymous.Get("/api/nothing")).IsProblem(401, "unauthorized");
 
     [Fact]
     public async Task An_agents_token_opens_nothing_of_people()
     {
-        var agent = shared.Admin.With((await HostPeer.Register(shared.Admin, Some.Cluster())).AccessToken);
+        var agent = server.Admin.With((await HostPeer.Register(server.Admin, Some.Cluster())).AccessToken);
         foreach (var endpoint in ForPeople.Keys.Concat(HiddenForPeople.Keys))
         {
             (await Call(agent, endpoint)).IsProblem(403, "forbidden");
@@ -315,7 +313,7 @@ public sealed class AccessTests(SharedServer shared)
         (await agent.Get("/api/scripts/nothing.sh/content")).IsProblem(404, "not-found");
 
         // Nor may an agent approve another one.
-        var code = await HostPeer.AskForCode(shared.Anonymous, Some.Cluster().Value, "pve1", "pve1", "lab");
+        var code = await HostPeer.AskForCode(server.Anonymous, Some.Cluster().Value, "pve1", "pve1", "lab");
         (await agent.PostForm("/device", ("user_code", code.Text("user_code")), ("decision", "approve"))).IsProblem(403, "forbidden");
     }
 
@@ -339,24 +337,24 @@ public sealed class AccessTests(SharedServer shared)
     public async Task A_method_of_the_hub_hears_the_agent_that_is_registered_and_nobody_else()
     {
         var cluster = Some.Cluster();
-        await using var host = await HostPeer.Register(shared.Admin, cluster);
+        await using var host = await HostPeer.Register(server.Admin, cluster);
         foreach (var (method, said) in HubMethods)
         {
-            await host.ConnectWith(shared.Server.Url);
+            await host.ConnectWith(server.Url);
             await host.Call(method, said(host));
         }
 
         // It is connected while another one takes its place: its connection is cut, and what it still says is not heard.
-        await host.ConnectWith(shared.Server.Url);
-        await using var other = await HostPeer.Register(shared.Admin, cluster);
-        await host.Closed.Within("the connection to be cut");
+        await host.ConnectWith(server.Url);
+        await using var other = await HostPeer.Register(server.Admin, cluster);
+        Assert.True(host.Closed.IsCompleted);
         var tokens = new[]
         {
-            host.AccessToken, shared.Forge(other.AccessToken, TimeSpan.FromMinutes(-10)), $"{other.AccessToken[..^6]}AAAAAA", shared.Admin.Token!, (await shared.SignIn(("operator", null))).Token!, string.Empty,
+            host.AccessToken, server.Forge(other.AccessToken, TimeSpan.FromMinutes(-10)), $"{other.AccessToken[..^6]}AAAAAA", server.Admin.Token!, (await server.SignIn(("operator", null))).Token!, string.Empty,
         };
         foreach (var (token, (method, said)) in tokens.SelectMany(token => HubMethods.Select(one => (token, one))))
         {
-            await using var connection = HostPeer.Build(shared.Server.Url, token);
+            await using var connection = HostPeer.Build(server.Url, token);
             await Assert.ThrowsAnyAsync<Exception>(async () =>
             {
                 await connection.StartAsync().Within("the refusal");
@@ -368,10 +366,10 @@ public sealed class AccessTests(SharedServer shared)
     [Fact] // Made with the server's own keys: one that ends in an hour is good, so that it is the end that makes the other worthless.
     public async Task A_token_whose_time_is_over_opens_nothing_at_all()
     {
-        var agent = await HostPeer.Register(shared.Admin, Some.Cluster());
-        foreach (var (caller, endpoints) in new[] { (shared.Admin, ForPeople.Keys.Concat(HiddenForPeople.Keys)), (shared.Admin.With(agent.AccessToken), ForAgents.Concat(HiddenForAgents)) })
+        var agent = await HostPeer.Register(server.Admin, Some.Cluster());
+        foreach (var (caller, endpoints) in new[] { (server.Admin, ForPeople.Keys.Concat(HiddenForPeople.Keys)), (server.Admin.With(agent.AccessToken), ForAgents.Concat(HiddenForAgents)) })
         {
-            var (good, over) = (caller.With(shared.Forge(caller.Token!, TimeSpan.FromHours(1))), caller.With(shared.Forge(caller.Token!, TimeSpan.FromMinutes(-10))));
+            var (good, over) = (caller.With(server.Forge(caller.Token!, TimeSpan.FromHours(1))), caller.With(server.Forge(caller.Token!, TimeSpan.FromMinutes(-10))));
             Assert.NotEqual(401, (await Call(good, endpoints.First())).Status);
             foreach (var endpoint in endpoints)
             {
@@ -384,7 +382,7 @@ public sealed class AccessTests(SharedServer shared)
     [Fact]
     public async Task A_token_that_was_not_given_out_as_it_is_opens_nothing()
     {
-        var good = shared.Admin.Token!;
+        var good = server.Admin.Token!;
         var middle = good.Length / 2;
         string[] bad =
         [
@@ -395,32 +393,43 @@ public sealed class AccessTests(SharedServer shared)
             good[..middle],
             string.Concat(good.AsSpan(0, middle), good[middle] is 'A' ? "B" : "A", good.AsSpan(middle + 1)),
             good[..(good.LastIndexOf('.') + 1)],
-            (await shared.Anonymous.AskForToken("admin", SharedServer.Password)).Text("refresh_token"),
-            (await HostPeer.AskForCode(shared.Anonymous, Some.Cluster().Value, "pve1", "pve1", "lab")).Text("device_code"),
+            (await server.Anonymous.AskForToken("admin", SharedServer.Password)).Text("refresh_token"),
+            (await HostPeer.AskForCode(server.Anonymous, Some.Cluster().Value, "pve1", "pve1", "lab")).Text("device_code"),
             new('x', 10_000),
         ];
         foreach (var token in bad)
         {
-            (await shared.Admin.With(token).Get("/api/agents")).IsProblem(401, "unauthorized");
+            (await server.Admin.With(token).Get("/api/agents")).IsProblem(401, "unauthorized");
         }
     }
 
     [Fact] // Addresses end in logs.
     public async Task A_token_in_the_address_is_none() =>
-        (await shared.Anonymous.Get($"/api/agents?access_token={Uri.EscapeDataString(shared.Admin.Token!)}")).IsProblem(401, "unauthorized");
+        (await server.Anonymous.Get($"/api/agents?access_token={Uri.EscapeDataString(server.Admin.Token!)}")).IsProblem(401, "unauthorized");
 
     [Fact] // Behind a proxy, or after a move, the address is another one; the agents stay.
     public async Task A_token_holds_whatever_name_the_server_is_called_by()
     {
-        var byName = new UriBuilder(shared.Server.Url) { Host = "localhost" }.Uri;
+        var byName = new UriBuilder(shared.Url) { Host = "localhost" }.Uri;
         (await new Caller(byName, shared.Admin.Token).Get("/api/agents")).Is(200);
+    }
+
+    [Fact]
+    public async Task A_personal_token_ends_by_itself()
+    {
+        var caller = await (await NewPerson.Make(server)).SignIn();
+        var token = new { name = "short", scopes = (string[])["view"], expires_at = server.Now.AddSeconds(2) };
+        var program = caller.With((await caller.PostJson("/api/tokens", token)).Is(201).Text("token"));
+        (await program.Get("/api/session")).Is(200);
+
+        await server.Until(() => program.Get("/api/session"), answer => answer.Status is 401, "the token to expire");
     }
 
     [Fact]
     public async Task What_the_framework_refuses_is_a_problem_with_a_code_too()
     {
-        (await shared.Admin.Get("/api/nothing")).IsProblem(404, "not-found");
-        (await shared.Admin.Send("DELETE", "/api/agents")).IsProblem(405, "method-not-allowed");
+        (await server.Admin.Get("/api/nothing")).IsProblem(404, "not-found");
+        (await server.Admin.Send("DELETE", "/api/agents")).IsProblem(405, "method-not-allowed");
     }
 
     [Theory] // Read before anybody is asked who he is.

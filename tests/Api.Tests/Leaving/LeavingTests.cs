@@ -4,9 +4,10 @@ using NannyOrleans.Protocol;
 namespace NannyOrleans.Api.Tests.Leaving;
 
 [NotQuick]
-public sealed class LeavingTests(SharedServer shared)
+[Collection<Stepped>]
+public sealed class LeavingTests(SteppedServer server)
 {
-    private Caller Admin => shared.Admin;
+    private Caller Admin => server.Admin;
 
     [Theory]
     [InlineData("agents/{agent}")]
@@ -16,10 +17,10 @@ public sealed class LeavingTests(SharedServer shared)
     {
         await using var host = await HostPeer.Register(Admin, Some.Cluster());
         var web = Some.Container();
-        await host.ConnectWith(shared.Server.Url, web);
+        await host.ConnectWith(server.Url, web);
         var hold = await Describe(web.Name);
         var ended = await Order(web.Name);
-        await host.Report(Some.Success(await host.NextJob()));
+        await host.Report(Some.Success(await host.TakePatch(web, "dry-run")));
         var (sent, waiting) = (await Order(web.Name), await Order(web.Name));
         if (path.Contains('%'))
         {
@@ -27,8 +28,8 @@ public sealed class LeavingTests(SharedServer shared)
         }
 
         (await Admin.Send("DELETE", $"/api/{path.Replace("{agent}", host.Id.Value).Replace("{cluster}", host.Cluster.Value)}")).Is(204);
-        await host.Closed.Within("the connection to be cut");
-        (await shared.Anonymous.Refresh(Registration.ClientId, host.RefreshToken)).IsOAuthError("invalid_grant");
+        Assert.True(host.Closed.IsCompleted);
+        (await server.Anonymous.Refresh(Registration.ClientId, host.RefreshToken)).IsOAuthError("invalid_grant");
         Assert.Equal(("succeeded", "interrupted"), ((await Admin.Get(ended)).Text("status"), (await Admin.Get(sent)).Text("status")));
         Assert.Contains("was removed from NannyOrleans", (await Admin.Get(waiting)).Body);
         (await Admin.Get($"/api/clusters/{host.Cluster}")).Is(404);
@@ -37,7 +38,7 @@ public sealed class LeavingTests(SharedServer shared)
         Assert.Contains("register-agent", (await Admin.Get($"/api/audit?cluster={host.Cluster}")).Body);
 
         await using var again = await HostPeer.Register(Admin, host.Cluster);
-        await again.ConnectWith(shared.Server.Url, web);
+        await again.ConnectWith(server.Url, web);
         Assert.DoesNotContain("fragile", (await Admin.Get($"/api/agents/{web.Name}")).Is(200).Body);
         Assert.True(again.HasNoJob());
     }
@@ -47,7 +48,7 @@ public sealed class LeavingTests(SharedServer shared)
     {
         await using var host = await HostPeer.Register(Admin, Some.Cluster());
         var web = Some.Container();
-        await host.ConnectWith(shared.Server.Url, web);
+        await host.ConnectWith(server.Url, web);
         var hold = await Describe(web.Name);
         (await Admin.Send("DELETE", $"/api/agents/{web.Name}")).IsProblem(409, "still-there");
         await host.ReportInventory(Some.Placed(host));
@@ -61,7 +62,7 @@ public sealed class LeavingTests(SharedServer shared)
     public async Task A_campaign_keeps_its_cluster_until_a_person_has_aborted_it()
     {
         await using var host = await HostPeer.Register(Admin, Some.Cluster());
-        await host.Connect(shared.Server.Url);
+        await host.Connect(server.Url);
         await host.ReportInventory(Some.Healthy(host));
         var campaign = (await Admin.PostJson($"/api/clusters/{host.Cluster}/campaigns", new { mode = "apply" })).Is(202).Text("id");
         (await Admin.Send("DELETE", $"/api/clusters/{host.Cluster}")).IsProblem(409, "campaign-running");
@@ -69,7 +70,7 @@ public sealed class LeavingTests(SharedServer shared)
         (await Admin.Send("DELETE", $"/api/clusters/{host.Cluster}")).IsProblem(409, "campaign-running");
         await Admin.Send("POST", $"/api/clusters/{host.Cluster}/campaigns/{campaign}/abort");
         (await Admin.Send("DELETE", $"/api/clusters/{host.Cluster}")).Is(204);
-        await Waiting.Until(() => Admin.Get("/api/campaigns?ended=true"), all => all.Body.Contains(campaign), "the campaign to end");
+        Assert.Contains(campaign, (await Admin.Get("/api/campaigns?ended=true")).Body);
     }
 
     [Theory]
@@ -98,7 +99,7 @@ public sealed class LeavingTests(SharedServer shared)
             var row = (await Admin.Get($"/api/agents/{heir}")).Is(200);
             Assert.Equal(("fragile", "prod"), (row.Text("notes"), row.Json.GetProperty("tags")[0].GetString()));
             await Order(heir);
-            var job = await successor.NextPatch();
+            var job = await successor.TakePatch(heir, "dry-run");
             Assert.Equal(["nginx"], job.Exclusions);
             await successor.Report(Some.Success(job));
         }
@@ -107,7 +108,7 @@ public sealed class LeavingTests(SharedServer shared)
 
         async Task Report(HostPeer host)
         {
-            await host.Connect(shared.Server.Url);
+            await host.Connect(server.Url);
             await host.ReportInventory(Some.Inventory(host, web) with { Host = new() { SmbiosUuid = isSameName ? null : uuid } });
         }
     }

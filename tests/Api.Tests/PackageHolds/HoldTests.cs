@@ -44,10 +44,10 @@ public sealed class HoldTests(SharedServer shared)
         Assert.Equal(["nginx", "mysql-*"], Texts(started.Json, "exclusions"));
         var applied = Assert.Single(started.Json.GetProperty("exceptions").EnumerateArray());
         Assert.Equal((made.Text("id"), "because"), (applied.GetProperty("id").GetString(), applied.GetProperty("reason").GetString()));
-        Assert.Equal(["nginx", "mysql-*"], (await host.NextJob()).Exclusions);
+        Assert.Equal(["nginx", "mysql-*"], (await host.TakePatch(web, "apply")).Exclusions);
 
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, other), "apply"))).Is(202);
-        Assert.Empty((await host.NextJob()).Exclusions);
+        Assert.Empty((await host.TakePatch(other, "apply")).Exclusions);
 
         (await shared.Admin.Send("DELETE", $"{Path}/{made.Text("id")}")).Is(204);
         (await shared.Admin.Get($"{Path}/{made.Text("id")}")).IsProblem(404, "not-found");
@@ -56,7 +56,7 @@ public sealed class HoldTests(SharedServer shared)
         var clean = Some.Container();
         await fresh.ConnectWith(shared.Server.Url, clean);
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(fresh, clean), "apply"))).Is(202);
-        Assert.Empty((await fresh.NextJob()).Exclusions);
+        Assert.Empty((await fresh.TakePatch(clean, "apply")).Exclusions);
     }
 
     [Fact]

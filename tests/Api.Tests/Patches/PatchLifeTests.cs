@@ -9,21 +9,22 @@ namespace NannyOrleans.Api.Tests.Patches;
 
 /// <summary>An operation from the request to its result, through the hub.</summary>
 [NotQuick]
-public sealed class PatchLifeTests(SharedServer shared)
+[Collection<Stepped>]
+public sealed class PatchLifeTests(SteppedServer server)
 {
     [Fact]
     public async Task A_host_that_is_away_gets_the_job_once_when_it_comes_and_its_result_is_shown()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var container = Some.Container();
-        await host.ConnectWith(shared.Server.Url, container);
-        await host.FallSilent(shared.Admin);
+        await host.ConnectWith(server.Url, container);
+        await host.FallSilent(server.Admin);
 
         var id = await Order(host, container, "dry-run");
         Assert.Equal("pending", (await Operation(id)).Text("status"));
 
-        await host.Connect(shared.Server.Url);
-        var job = await host.NextJob();
+        await host.Connect(server.Url);
+        var job = await host.TakePatch(container, "dry-run");
         Assert.Equal((id, container.Vmid, PatchMode.DryRun, "apt-update.sh"), (job.Id.Value, job.Vmid, job.Mode, job.Script.Name));
         await host.Report(new(job.Id, JobOutcome.Accepted, null));
         Assert.Equal("pending", (await Operation(id)).Text("status"));
@@ -43,18 +44,18 @@ public sealed class PatchLifeTests(SharedServer shared)
         Assert.Equal((JsonValueKind.Null, JsonValueKind.Null), (result.Json.GetProperty("failure").ValueKind, result.Json.GetProperty("packages_upgraded").ValueKind));
 
         // The next connection brings nothing that is over.
-        await host.ConnectWith(shared.Server.Url, container);
+        await host.ConnectWith(server.Url, container);
         Assert.True(host.HasNoJob());
     }
 
     [Fact]
     public async Task An_apply_says_what_it_upgraded_and_held()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var container = Some.Container();
-        await host.ConnectWith(shared.Server.Url, container);
+        await host.ConnectWith(server.Url, container);
         var id = await Order(host, container, "apply");
-        await host.Report(Some.Success(await host.NextJob()));
+        await host.Report(Some.Success(await host.TakePatch(container, "apply")));
         var result = await Operation(id);
         Assert.Equal(("succeeded", 0), (result.Text("status"), result.Json.GetProperty("exit_code").GetInt32()));
         Assert.Equal(["nginx", "libnew"], Texts(result, "packages_upgraded"));
@@ -65,11 +66,11 @@ public sealed class PatchLifeTests(SharedServer shared)
     [Fact]
     public async Task A_stopped_container_fails_with_its_reason()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var container = Some.Container() with { Status = GuestStatus.Stopped };
-        await host.ConnectWith(shared.Server.Url, container);
+        await host.ConnectWith(server.Url, container);
         var id = await Order(host, container, "apply");
-        await host.Report(new((await host.NextJob()).Id, JobOutcome.Failed, "container not running") { CompletedAt = Some.Noon });
+        await host.Report(new((await host.TakePatch(container, "apply")).Id, JobOutcome.Failed, "container not running") { CompletedAt = Some.Noon });
         var failure = (await Operation(id)).Json.GetProperty("failure");
         Assert.Equal(("container-not-running", "container not running"), (failure.GetProperty("code").GetString(), failure.GetProperty("message").GetString()));
     }
@@ -78,15 +79,15 @@ public sealed class PatchLifeTests(SharedServer shared)
     public async Task Only_the_hosts_own_agent_speaks_for_a_job()
     {
         var cluster = Some.Cluster();
-        await using var host = await HostPeer.Register(shared.Admin, cluster);
-        await using var neighbour = await HostPeer.Register(shared.Admin, cluster, "pve2");
-        await using var stranger = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, cluster);
+        await using var neighbour = await HostPeer.Register(server.Admin, cluster, "pve2");
+        await using var stranger = await HostPeer.Register(server.Admin, Some.Cluster());
         var container = Some.Container();
-        await host.ConnectWith(shared.Server.Url, container);
-        await neighbour.ConnectWith(shared.Server.Url);
-        await stranger.ConnectWith(shared.Server.Url);
+        await host.ConnectWith(server.Url, container);
+        await neighbour.ConnectWith(server.Url);
+        await stranger.ConnectWith(server.Url);
         var id = await Order(host, container, "apply");
-        var job = await host.NextJob();
+        var job = await host.TakePatch(container, "apply");
 
         await neighbour.Report(Some.Success(job));
         await stranger.Report(Some.Success(job));
@@ -94,7 +95,7 @@ public sealed class PatchLifeTests(SharedServer shared)
 
         // A job that never was is no news either.
         await host.Report(Some.Success(job) with { Id = NannyOrleans.Protocol.Ids.JobId.Parse("01M83HW1FS84TGPXTCYJ45S8G9") });
-        (await shared.Admin.Get("/api/patches/01M83HW1FS84TGPXTCYJ45S8G9")).IsProblem(404, "not-found");
+        (await server.Admin.Get("/api/patches/01M83HW1FS84TGPXTCYJ45S8G9")).IsProblem(404, "not-found");
 
         await host.Report(Some.Success(job));
         Assert.Equal("succeeded", (await Operation(id)).Text("status"));
@@ -133,18 +134,18 @@ public sealed class PatchLifeTests(SharedServer shared)
     [MemberData(nameof(Broken))]
     public async Task A_message_with_a_part_missing_is_refused_and_the_connection_stays(string method, string message)
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var container = Some.Container();
-        await host.ConnectWith(shared.Server.Url, container);
+        await host.ConnectWith(server.Url, container);
         var id = await Order(host, container, "apply");
-        var job = await host.NextJob();
+        var job = await host.TakePatch(container, "apply");
 
-        var before = (await shared.Admin.Get($"/api/agents/{host.Id}")).Body;
+        var before = (await server.Admin.Get($"/api/agents/{host.Id}")).Body;
         var refusal = await Assert.ThrowsAsync<HubException>(() => host.Call(method, JsonElement.Parse(message.Replace("ID", id, StringComparison.Ordinal))));
         Assert.DoesNotContain("   at ", refusal.Message, StringComparison.Ordinal);
         Assert.Equal("pending", (await Operation(id)).Text("status"));
-        Assert.Equal(before, (await shared.Admin.Get($"/api/agents/{host.Id}")).Body);
-        Assert.Equal("running", (await shared.Admin.Get($"/api/agents/{Some.GuestId(host, container)}")).Text("status"));
+        Assert.Equal(before, (await server.Admin.Get($"/api/agents/{host.Id}")).Body);
+        Assert.Equal("running", (await server.Admin.Get($"/api/agents/{Some.GuestId(host, container)}")).Text("status"));
 
         await host.Report(Some.Success(job));
         Assert.Equal("succeeded", (await Operation(id)).Text("status"));
@@ -153,37 +154,37 @@ public sealed class PatchLifeTests(SharedServer shared)
     [Fact]
     public async Task A_message_beyond_all_bounds_ends_its_own_connection_alone()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
-        await using var other = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
+        await using var other = await HostPeer.Register(server.Admin, Some.Cluster());
         var container = Some.Container();
-        await other.ConnectWith(shared.Server.Url, container);
-        await host.ConnectWith(shared.Server.Url);
+        await other.ConnectWith(server.Url, container);
+        await host.ConnectWith(server.Url);
 
         var id = await Order(other, container, "apply");
-        var job = await other.NextJob();
+        var job = await other.TakePatch(container, "apply");
         await Assert.ThrowsAnyAsync<Exception>(() => host.Report(Some.Success(job) with { StandardOutput = new('x', 5 * 1024 * 1024) }));
-        await host.Closed.Within("the connection with the oversized message to be cut");
+        Assert.True(host.Closed.IsCompleted);
         await other.Report(Some.Success(job));
         Assert.Equal("succeeded", (await Operation(id)).Text("status"));
-        await host.ConnectWith(shared.Server.Url);
+        await host.ConnectWith(server.Url);
     }
 
     [Fact] // Megabytes are usual: a whole apt run.
     public async Task A_long_output_arrives_whole()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var container = Some.Container();
-        await host.ConnectWith(shared.Server.Url, container);
+        await host.ConnectWith(server.Url, container);
         var id = await Order(host, container, "apply");
         var printed = string.Concat(Enumerable.Repeat("Unpacking größe \u001b[1m(2.0)\u001b[0m over (1.0) ...\n", 30_000));
-        await host.Report(Some.Success(await host.NextJob()) with { StandardError = printed });
+        await host.Report(Some.Success(await host.TakePatch(container, "apply")) with { StandardError = printed });
         Assert.Equal(printed, (await Operation(id)).Text("stderr"));
     }
 
     private async Task<string> Order(HostPeer host, GuestSeen guest, string mode) =>
-        (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, guest), mode))).Is(202).Text("operation_id");
+        (await server.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, guest), mode))).Is(202).Text("operation_id");
 
-    private async Task<Answer> Operation(string id) => (await shared.Admin.Get($"/api/patches/{id}")).Is(200);
+    private async Task<Answer> Operation(string id) => (await server.Admin.Get($"/api/patches/{id}")).Is(200);
 
     private static string[] Texts(Answer answer, string field) => [.. answer.Json.GetProperty(field).EnumerateArray().Select(one => one.GetString()!)];
 }

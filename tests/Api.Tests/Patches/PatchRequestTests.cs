@@ -25,7 +25,7 @@ public sealed class PatchRequestTests(SharedServer shared)
         Assert.Equal(["nginx"], answer.Json.GetProperty("exclusions").EnumerateArray().Select(one => one.GetString()!));
         Assert.Contains($"Location: /api/patches/{answer.Text("operation_id")}", answer.Headers, StringComparison.Ordinal);
         (await shared.Admin.Get($"/api/patches/{answer.Text("operation_id")}")).Is(200);
-        Assert.Equal(["nginx"], (await host.NextJob()).Exclusions);
+        Assert.Equal(["nginx"], (await host.TakePatch(container, "apply")).Exclusions);
     }
 
     [Theory]

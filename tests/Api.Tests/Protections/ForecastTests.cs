@@ -11,7 +11,6 @@ namespace NannyOrleans.Api.Tests.Protections;
 
 /// <summary>Each answer that can know it names the guests that can't have their protection.</summary>
 [NotQuick]
-[Collection(Http.AccessTests.PausesSchedules)]
 public sealed class ForecastTests(SharedServer shared)
 {
     private const string OnDir = "rootfs is on local, a storage of type dir without snapshots for it";
@@ -52,7 +51,7 @@ public sealed class ForecastTests(SharedServer shared)
 
         var diagnosis = (await shared.Admin.PostJson($"/api/agents/{name}/diagnose", new { })).Is(202);
         Assert.Equal(JsonValueKind.Null, diagnosis.Json.GetProperty("checks").ValueKind);
-        var job = await host.NextJob<Diagnose>();
+        var job = await host.Take<Diagnose>(name);
         const string Runs = """{"checks":[{"name":"status","result":"ok","message":"It runs.","advice":null}]}""";
         await host.Report(new(job.Id, JobOutcome.Succeeded, null) { StandardOutput = Runs });
         var checks = (await shared.Admin.Get(diagnosis.Header("Location")!)).Json.GetProperty("checks").EnumerateArray().ToArray();

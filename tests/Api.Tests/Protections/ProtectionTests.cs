@@ -22,7 +22,7 @@ public sealed class ProtectionTests(SharedServer shared)
 
         var started =
             await shared.Admin.PostJson("/api/patches", new { agent_id = id, mode = "apply", protection = new { need = "if-possible" } });
-        await host.Report(Some.Success(await host.NextJob()));
+        await host.Report(Some.Success(await host.TakePatch(guest, "apply")));
         Assert.Contains("the agent is too old", (await shared.Admin.Get(started.Header("Location")!)).Body);
         (await shared.Admin.PostJson("/api/rollbacks", new { agent_id = id, to = "mine" })).IsProblem(409, "no-restore-point");
     }
@@ -47,7 +47,7 @@ public sealed class ProtectionTests(SharedServer shared)
         (await shared.Admin.PostJson(remove, new { name = kept.Name })).IsProblem(409, "restore-point-needed");
 
         var task = (await shared.Admin.PostJson(remove, new { name = spare.Name })).Is(202).Header("Location");
-        var job = await host.NextJob<RemoveRestorePoints>();
+        var job = await host.Take<RemoveRestorePoints>(guest.Name);
         Assert.Equal((spare.Name, false), (Assert.Single(job.Names), job.ForMove));
         await host.Report(new(job.Id, JobOutcome.Succeeded, null));
         Assert.DoesNotContain(spare.Name, (await shared.Admin.Get(points)).Body);

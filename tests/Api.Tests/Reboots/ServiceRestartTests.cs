@@ -34,7 +34,7 @@ public sealed class ServiceRestartTests(SharedServer shared)
         (await shared.Admin.Send("PUT", scope, """{"never_restart":["mariadb"]}"""u8.ToArray())).Is(200);
 
         var started = (await shared.Admin.PostJson(Path, new { agent_id = web, reason = "libtls" })).Is(202);
-        var job = await host.NextJob();
+        var job = await host.TakePatch(web, "apply");
         Assert.True(job.RestartServices is { Alone: true, Never: ["mariadb"] });
         var task = await End(host, job, """ "packages":[],"services_restarted":["nginx"],"services_to_restart":["mariadb"] """);
         (await shared.Admin.Send("DELETE", scope)).Is(204);
@@ -59,10 +59,10 @@ public sealed class ServiceRestartTests(SharedServer shared)
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         var web = await Connect(host);
         (await shared.Admin.PostJson("/api/patches", new { agent_id = web, mode = "dry-run", restart_services = ofPlan })).Is(202);
-        var plan = (await End(host, await host.NextJob(), """ "packages":[{"name":"libtls","to":"2"}] """)).Text("operation_id");
+        var plan = (await End(host, await host.TakePatch(web, "dry-run"), """ "packages":[{"name":"libtls","to":"2"}] """)).Text("operation_id");
 
         (await shared.Admin.PostJson("/api/patches", new { agent_id = web, mode = "apply", restart_services = asked, plan })).Is(202);
-        var job = await host.NextJob();
+        var job = await host.TakePatch(web, "apply");
         var task = await End(host, job, """ "packages":[{"name":"libtls","to":"2"}] """);
 
         Assert.Equal((sparesAll, asked is true), (job.NeverRestart is ["*"], job.RestartServices is not null));
@@ -80,7 +80,7 @@ public sealed class ServiceRestartTests(SharedServer shared)
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         var web = await Connect(host);
         (await shared.Admin.PostJson("/api/patches", new { agent_id = web, mode = "apply", restart_services = true })).Is(202);
-        var job = await host.NextJob();
+        var job = await host.TakePatch(web, "apply");
         Assert.True(job.RestartServices is { Alone: false });
         var task = await End(host, job, Findings);
 

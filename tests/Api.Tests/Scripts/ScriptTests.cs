@@ -49,10 +49,10 @@ public sealed class ScriptTests(SharedServer shared)
         Assert.Equal(Text, (await shared.Admin.With(host.AccessToken).Get($"/api/scripts/{name}/content")).Is(200).Body);
 
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, odd)))).Is(202);
-        var script = (await host.NextJob()).Script;
+        var script = (await host.TakePatch(odd, "dry-run")).Script;
         Assert.Equal((name, ScriptSigner.Custom, made.Text("signature")), (script.Name, script.Signer, script.Signature));
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, usual)))).Is(202);
-        Assert.Equal("apt-update.sh", (await host.NextJob()).Script.Name);
+        Assert.Equal("apt-update.sh", (await host.TakePatch(usual, "dry-run")).Script.Name);
 
         (await shared.Admin.Send("DELETE", $"/api/scripts/{name}")).Is(204);
         (await shared.Admin.Get($"/api/scripts/{name}")).IsProblem(404, "not-found");
@@ -75,7 +75,7 @@ public sealed class ScriptTests(SharedServer shared)
         var made = (await shared.Admin.PostLikeCurl("/api/scripts", JsonSerializer.Serialize(new { name = $"{id}.sh", os_id = id, content = Text }))).Is(201);
         Assert.Equal((id, JsonValueKind.Null), (made.Text("os_id"), made.Json.GetProperty("platform_family").ValueKind));
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, odd)))).Is(202);
-        var script = (await host.NextJob()).Script; // whether its agent allows it, the agent says
+        var script = (await host.TakePatch(odd, "dry-run")).Script; // whether its agent allows it, the agent says
         Assert.Equal(($"{id}.sh", ScriptSigner.Custom), (script.Name, script.Signer));
     }
 

@@ -11,9 +11,9 @@ namespace NannyOrleans.Api.Tests.Support;
 /// </summary>
 internal sealed class Caller(Uri url, string? token = null, params (string Name, string Value)[] headers)
 {
-    private static readonly HttpClient Http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false }) { Timeout = Waiting.Limit };
-
     public string? Token => token;
+
+    public ServerLine Line => ServerLine.To(url);
 
     /// <summary>True while an older silo runs: then 503 <c>older-release</c> is no server error.</summary>
     public bool IsDuringUpgrade { get; init; }
@@ -43,10 +43,10 @@ internal sealed class Caller(Uri url, string? token = null, params (string Name,
     public async Task<IReadOnlyList<string>> ReadUntil(string path, string line)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, At(path)) { Headers = { { "Authorization", $"Bearer {token}" } } };
-        using var response = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using var response = await Line.Await(Line.Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead), path);
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync());
         var lines = new List<string>();
-        while (await reader.ReadLineAsync().WaitAsync(Waiting.Limit) is { } next)
+        while (await Line.Await(reader.ReadLineAsync(), $"the next line of {path}") is { } next)
         {
             lines.Add(next);
             if (next == line)
@@ -104,7 +104,7 @@ internal sealed class Caller(Uri url, string? token = null, params (string Name,
                 request.Headers.TryAddWithoutValidation(name, value);
             }
 
-            using var response = await Http.SendAsync(request);
+            using var response = await Line.Await(Line.Http.SendAsync(request), $"the answer to {request.Method} {request.RequestUri}");
             var body = await response.Content.ReadAsStringAsync();
             var answer = new Answer((int)response.StatusCode, response.Content.Headers.ContentType?.MediaType, body, response.Headers.ToString());
             var waitsForUpgrade = IsDuringUpgrade && answer.Status is 503 && answer.Text("code") is "older-release";

@@ -17,9 +17,9 @@ internal sealed class HostPeer : IAsyncDisposable
 {
     public static readonly byte[] MembershipKey = Membership.KeyOf("the key of a lab"u8);
 
-    private readonly ConcurrentDictionary<JobId, bool> finished = [];
+    private readonly ConcurrentDictionary<string, Vmid> guests = [];
     private HubConnection? connection;
-    private Channel<Job> jobs = Channel.CreateUnbounded<Job>();
+    private JobInbox jobs = new();
     private Channel<Discover> asked = Channel.CreateUnbounded<Discover>();
     private Channel<CancelJob> cancels = Channel.CreateUnbounded<CancelJob>();
     private TaskCompletionSource closed = new();
@@ -49,6 +49,11 @@ internal sealed class HostPeer : IAsyncDisposable
     /// <summary>Ends when the server has cut the connection.</summary>
     public Task Closed => closed.Task;
 
+    /// <summary>The server's time, which is the host's too.</summary>
+    public DateTimeOffset Now => Line.Now;
+
+    private ServerLine Line { get; set; } = ServerLine.Sockets;
+
     /// <summary>The device flow to its end, approved by a person's token.</summary>
     public static async Task<HostPeer> Register(Caller admin, ClusterId cluster, string node = "pve1", string? clusterName = null)
     {
@@ -56,7 +61,7 @@ internal sealed class HostPeer : IAsyncDisposable
         var host = admin.With(null);
         var code = (await AskForCode(host, cluster.Value, node, node, clusterName)).Is(200);
         (await admin.PostForm("/device", ("user_code", code.Text("user_code")), ("decision", "approve"))).Is(302);
-        return new(cluster, NodeName.Parse(node), clusterName, (await Poll(host, code.Text("device_code"))).Is(200));
+        return new(cluster, NodeName.Parse(node), clusterName, (await Poll(host, code.Text("device_code"))).Is(200)) { Line = admin.Line };
     }
 
     public static Task<Answer> AskForCode(Caller host, params (string Name, string Value)[] about) =>
@@ -75,12 +80,13 @@ internal sealed class HostPeer : IAsyncDisposable
     public async Task Connect(Uri server)
     {
         await Disconnect();
-        finished.Clear();
-        var (received, wanted, ended) = (Channel.CreateUnbounded<Job>(), Channel.CreateUnbounded<Discover>(), new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        (jobs, asked, closed) = (received, wanted, ended);
+        Line = ServerLine.To(server);
+        jobs = new();
+        var wanted = asked = Channel.CreateUnbounded<Discover>();
+        var ended = closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
         var unwanted = cancels = Channel.CreateUnbounded<CancelJob>();
         connection = Build(server, AccessToken);
-        connection.On<Job>(AgentHub.RunJob, job => received.Writer.TryWrite(job));
+        connection.On<Job>(AgentHub.RunJob, jobs.Add);
         connection.On<CancelJob>(AgentHub.CancelJob, ask => unwanted.Writer.TryWrite(ask));
         connection.On<Discover>(AgentHub.Discover, ask => wanted.Writer.TryWrite(ask));
         connection.Closed += _ =>
@@ -88,7 +94,7 @@ internal sealed class HostPeer : IAsyncDisposable
             ended.TrySetResult();
             return Task.CompletedTask;
         };
-        await connection.StartAsync().Within($"{Node} to connect");
+        await Line.Await(connection.StartAsync(), $"{Node} to connect");
     }
 
     public static HubConnection Build(Uri server, string token)
@@ -97,7 +103,7 @@ internal sealed class HostPeer : IAsyncDisposable
         {
             options.Transports = HttpTransportType.WebSockets;
             options.SkipNegotiation = true;
-            options.AccessTokenProvider = () => Task.FromResult<string?>(token);
+            options.WebSocketFactory = (context, cancellation) => ServerLine.To(server).OpenWebSocket(context.Uri, token, cancellation);
         });
         builder.AddJsonProtocol(options =>
         {
@@ -112,7 +118,7 @@ internal sealed class HostPeer : IAsyncDisposable
         if (connection is { } open)
         {
             connection = null;
-            await open.DisposeAsync();
+            await Line.Await(open.DisposeAsync().AsTask(), $"{Node} to disconnect");
         }
     }
 
@@ -124,8 +130,19 @@ internal sealed class HostPeer : IAsyncDisposable
     }
 
     /// <summary>A whole inventory, or with <see cref="Inventory.Since"/> what has changed.</summary>
-    public Task<InventoryAnswer> ReportInventory(Inventory inventory) =>
-        connection!.InvokeCoreAsync<InventoryAnswer>(AgentHub.ReportInventory, [inventory]).Within("the answer to an inventory");
+    public Task<InventoryAnswer> ReportInventory(Inventory inventory)
+    {
+        foreach (var guest in inventory.Guests?.OfType<GuestSeen>() ?? [])
+        {
+            guests[guest.Name ?? string.Empty] = guest.Vmid;
+            guests[Some.GuestId(this, guest)] = guest.Vmid;
+        }
+
+        return Line.Await(connection!.InvokeCoreAsync<InventoryAnswer>(AgentHub.ReportInventory, [inventory]), "the answer to an inventory");
+    }
+
+    /// <summary>Answers the server's requests for an inventory until this connection ends.</summary>
+    public void AnswerDiscovers(Func<Inventory> inventory) => AnswerEach(connection!, asked.Reader, inventory).Ignore();
 
     public Task ReportMetrics(NodeMetrics metrics) => Call(AgentHub.ReportMetrics, metrics);
 
@@ -137,49 +154,80 @@ internal sealed class HostPeer : IAsyncDisposable
     {
         await ReportMetrics(new(Some.Noon, IntervalSeconds: 1));
         await Disconnect();
-        await Waiting.Until(() => admin.Get($"/api/agents/{Id}"), row => row.Text("status") is "offline", "the host to be seen offline");
+        await Line.Until(() => admin.Get($"/api/agents/{Id}"), row => row.Text("status") is "offline", "the host to be seen offline");
     }
 
-    public async Task Report(JobReport report)
+    public Task Report(JobReport report) => Call(AgentHub.ReportJob, report);
+
+    /// <summary>Says anything at all; returns when the server has answered, throws when it refused.</summary>
+    public Task Call(string method, object? argument) => Line.Await(connection!.InvokeCoreAsync(method, [argument]), $"the answer to {method}");
+
+    /// <summary>Waits for a container's dry run or installation. The mode is <c>dry-run</c> or <c>apply</c>, as in a request.</summary>
+    public Task<PatchGuest> TakePatch(GuestSeen container, string mode) =>
+        Take<PatchGuest>($"{mode} of {container.Name}", job => job.Vmid == container.Vmid && HasMode(job, mode));
+
+    /// <summary>The same for this host or one of its guests, by name or id.</summary>
+    public Task<PatchJob> TakePatch(string machine, string mode) =>
+        Take<PatchJob>($"{mode} of {machine}", job => IsFor(job, machine) && HasMode(job, mode));
+
+    public Task<PatchHost> TakeOwnPatch(string mode) => Take<PatchHost>($"{mode} of the host", job => HasMode(job, mode));
+
+    /// <summary>For a batch whose order is up to the server.</summary>
+    public Task<PatchJob> TakeAnyPatch(string mode) => Take<PatchJob>($"{mode} of any machine", job => HasMode(job, mode));
+
+    /// <summary>Waits for a job of a kind for this host or one of its guests, by name or id.</summary>
+    public Task<T> Take<T>(string machine)
+        where T : Job => Take<T>($"{typeof(T).Name} of {machine}", job => IsFor(job, machine));
+
+    public Task<T> TakeOwn<T>()
+        where T : Job => Take<T>($"{typeof(T).Name} of the host", job => job.Target is null);
+
+    public async Task<T> Take<T>(string description, Func<T, bool> isWanted)
+        where T : Job
     {
-        await Call(AgentHub.ReportJob, report);
-        if (report.Outcome.IsFinal())
+        try
         {
-            finished[report.Id] = true;
+            return await Line.Await(jobs.Take(isWanted), $"a job on {Node}: {description}");
+        }
+        catch (TimeoutException late)
+        {
+            var others = jobs.Waiting.Select(job => $"\n  {job.GetType().Name} {(job as PatchJob)?.Mode} {job.Target}");
+            throw new TimeoutException($"{late.Message}\nThese jobs have arrived instead:{string.Concat(others)}");
         }
     }
 
-    /// <summary>Says anything at all; returns when the server has answered, throws when it refused.</summary>
-    public Task Call(string method, object? argument) => connection!.InvokeCoreAsync(method, [argument]).Within($"the answer to {method}");
+    public Task<CancelJob> NextCancel() => Line.Await(cancels.Reader.ReadAsync().AsTask(), $"{Node} to be told to end a job");
 
-    public Task<Job> NextOfAnyKind() => NextUnfinished().Within($"a job for {Node}");
-
-    public Task<PatchGuest> NextJob() => NextJob<PatchGuest>();
-
-    public async Task<T> NextJob<T>()
-        where T : Job => Assert.IsType<T>(await NextUnfinished().Within($"a job for {Node}"));
-
-    public async Task<PatchJob> NextPatch() => Assert.IsAssignableFrom<PatchJob>(await NextUnfinished().Within($"a patch for {Node}"));
-
-    public Task<CancelJob> NextCancel() => cancels.Reader.ReadAsync().AsTask().Within($"{Node} to be told to end a job");
-
-    public Task<Discover> NextDiscover() => asked.Reader.ReadAsync().AsTask().Within($"{Node} to be asked to look anew");
+    public Task<Discover> NextDiscover() => Line.Await(asked.Reader.ReadAsync().AsTask(), $"{Node} to be asked to look anew");
 
     /// <summary>Whether no job has come that was not taken. Ask after an answered call: what was sent before the answer has come before it.</summary>
-    public bool HasNoJob() => jobs.Reader.Count is 0;
+    public bool HasNoJob() => jobs.Waiting.Count is 0;
 
     public ValueTask DisposeAsync() => new(Disconnect());
 
-    // The server sends a job again while it has no report of it. On a slow machine such a repeat waits here after the job's end.
-    private async Task<Job> NextUnfinished()
+    private static bool HasMode(PatchJob job, string mode) => mode == (job.Mode is PatchMode.DryRun ? "dry-run" : "apply");
+
+    private bool IsFor(Job job, string machine)
     {
-        var reader = jobs.Reader;
-        var job = await reader.ReadAsync();
-        while (finished.ContainsKey(job.Id))
+        if (guests.TryGetValue(machine, out var vmid))
         {
-            job = await reader.ReadAsync();
+            return job.Target == vmid;
         }
 
-        return job;
+        return job.Target is null && (machine == Node.Value || machine == Id.Value);
+    }
+
+    // As with a real agent, an inventory takes time and answers all requests so far.
+    private async Task AnswerEach(HubConnection open, ChannelReader<Discover> requests, Func<Inventory> inventory)
+    {
+        while (await requests.WaitToReadAsync())
+        {
+            await Line.NextMoment();
+            while (requests.TryRead(out _))
+            {
+            }
+
+            await open.InvokeCoreAsync<InventoryAnswer>(AgentHub.ReportInventory, [inventory()]);
+        }
     }
 }

@@ -3,13 +3,13 @@ using System.Security.Cryptography;
 namespace NannyOrleans.Api.Tests.Support;
 
 /// <summary>Somebody whom no other test knows, with an account and nothing granted.</summary>
-internal sealed record NewPerson(SharedServer Shared, string Name, string Password)
+internal sealed record NewPerson(TestedServer Shared, string Name, string Password)
 {
     /// <summary>Makes one.</summary>
-    public static async Task<NewPerson> Make(SharedServer shared)
+    public static async Task<NewPerson> Make(TestedServer server)
     {
-        var person = new NewPerson(shared, $"p{RandomNumberGenerator.GetHexString(12, lowercase: true)}", "a password nobody else has");
-        (await shared.Admin.PostJson("/api/people", new { user_name = person.Name, password = person.Password, roles = Array.Empty<string>() })).Is(201);
+        var person = new NewPerson(server, $"p{RandomNumberGenerator.GetHexString(12, lowercase: true)}", "a password nobody else has");
+        (await server.Admin.PostJson("/api/people", new { user_name = person.Name, password = person.Password, roles = Array.Empty<string>() })).Is(201);
         return person;
     }
 

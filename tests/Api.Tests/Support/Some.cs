@@ -49,7 +49,7 @@ internal static class Some
 
     /// <summary>A report of now, of a host of its own that a campaign finds in order.</summary>
     public static Inventory Healthy(HostPeer host, params GuestSeen[] guests) => new(
-        TimeProvider.System.GetUtcNow(), "0.2.0", host.Node.Value, "pve-manager/9.2.11/0", "boot-1",
+        host.Now, "0.2.0", host.Node.Value, "pve-manager/9.2.11/0", "boot-1",
         new(host.ClusterName, true,
             [new(host.Node, true, 1)])
         { Clustered = false, Ha = new(false, null, false, new Dictionary<string, string>(), []) }, guests,

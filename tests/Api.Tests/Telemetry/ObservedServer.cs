@@ -63,7 +63,7 @@ public sealed class ObservedServer : IAsyncLifetime
     private async Task<string> Run(string mode, Func<PatchJob, JobReport> end)
     {
         var id = (await Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(Host, Guest), mode))).Is(202).Text("operation_id");
-        var job = await Host.NextJob();
+        var job = await Host.TakePatch(Guest, mode);
         await Host.Report(new(job.Id, JobOutcome.Running, null) { StartedAt = Some.Noon });
         await Host.Report(end(job));
         return id;

@@ -73,7 +73,7 @@ public sealed class WatchedServerTests
         var guest = Some.Container();
         await host.ConnectWith(server.Url, guest);
         (await admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, guest), "apply"))).Is(202);
-        await host.Report(new((await host.NextJob()).Id, JobOutcome.Failed, "container not running"));
+        await host.Report(new((await host.TakePatch(guest, "apply")).Id, JobOutcome.Failed, "container not running"));
 
         await UntilItHas("""increase(nanny_jobs_ended_total{nanny_operation_status="failed",nanny_operation_kind!="check"}[1h]) >= 1""");
 

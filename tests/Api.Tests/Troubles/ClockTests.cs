@@ -25,7 +25,7 @@ public sealed class ClockTests : IDisposable
         var (web, database) = (Some.Container(), Some.Container());
         await host.ConnectWith(server.Url, web, database);
         var running = (await admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, web)))).Is(202).Text("operation_id");
-        var job = await host.NextJob();
+        var job = await host.TakePatch(web, "dry-run");
         await host.Report(new(job.Id, JobOutcome.Running, null));
 
         await clock.Set(by);
@@ -38,7 +38,7 @@ public sealed class ClockTests : IDisposable
 
         // What is new works, too: jobs, renewed tokens, and hosts that were never there.
         (await admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, database)))).Is(202);
-        await host.Report(Some.Success(await host.NextJob()));
+        await host.Report(Some.Success(await host.TakePatch(database, "dry-run")));
         (await anonymous.Refresh(Registration.ClientId, host.RefreshToken)).Is(200);
         await using var another = await HostPeer.Register(admin, Some.Cluster());
         await another.ConnectWith(server.Url, Some.Container());

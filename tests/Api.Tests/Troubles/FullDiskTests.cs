@@ -27,7 +27,7 @@ public sealed class FullDiskTests
             var web = Some.Container();
             await host.ConnectWith(server.Url, web);
             running = (await admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, web)))).Is(202).Text("operation_id");
-            var job = await host.NextJob();
+            var job = await host.TakePatch(web, "dry-run");
             await host.Report(new(job.Id, JobOutcome.Running, null));
 
             await disk.Fill();

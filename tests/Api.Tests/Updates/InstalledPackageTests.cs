@@ -100,7 +100,7 @@ public sealed class InstalledPackageTests(SharedServer shared) : IAsyncLifetime
     private async Task<PatchJob> Check(GuestSeen guest, string version)
     {
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, guest)))).Is(202);
-        var job = await host.NextJob();
+        var job = await host.TakePatch(guest, "dry-run");
         var text = ListWith(version);
         var list = JsonSerializer.Serialize(new { id = PackageListText.IdOf(text), text });
         var end = Some.Success(job);

@@ -6,7 +6,8 @@ namespace NannyOrleans.Api.Tests.Updates;
 
 /// <summary>Updates are looked for without anybody asking, and listed by machine and by package.</summary>
 [NotQuick]
-public sealed class UpdateTests(SharedServer shared) : IDisposable
+[Collection<Stepped>]
+public sealed class UpdateTests(SteppedServer server) : IDisposable
 {
     private readonly DataDirectory data = new();
 
@@ -16,16 +17,16 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
     [Long] // a server of its own; PackageTests waits for the same first check
     public async Task A_new_container_is_looked_at_by_itself_and_what_it_lacks_is_listed_until_it_is_installed()
     {
-        await using var server = await ServerProcess.Start(data.Path, SharedServer.Password, more: ("NANNY_Silo__UpdateChecks", "daily"));
-        var admin = await new Caller(server.Url).SignIn("admin", SharedServer.Password);
+        await using var own = await ServerProcess.Start(data.Path, SharedServer.Password, more: ("NANNY_Silo__UpdateChecks", "daily"));
+        var admin = await new Caller(own.Url).SignIn("admin", SharedServer.Password);
         await using var host = await HostPeer.Register(admin, Some.Cluster());
         var web = Some.Container();
-        await host.Connect(server.Url);
+        await host.Connect(own.Url);
         await host.ReportInventory(Some.Inventory(host, web) with { Host = new HostSeen { RunningTasks = [] } });
 
         // The host itself first, since nothing runs beside that.
-        var itself = await host.NextJob<PatchHost>();
-        Assert.Equal((PatchMode.DryRun, true), (itself.Mode, itself.Gentle));
+        var itself = await host.TakeOwnPatch("dry-run");
+        Assert.Equal((true, true), (itself.Gentle, host.HasNoJob()));
         await host.Report(Some.Success(itself));
         await host.ReportInventory(Some.Inventory(host, web) with
         {
@@ -36,7 +37,7 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
             (row.GetProperty("update_status").GetString(), row.GetProperty("pending_updates").GetInt32(),
                 row.GetProperty("security_updates").GetInt32()));
 
-        var look = await host.NextJob();
+        var look = await host.TakePatch(web, "dry-run");
         Assert.Equal((web.Vmid, PatchMode.DryRun, true), (look.Vmid, look.Mode, look.Gentle));
         await host.Report(Some.Success(look) with { StartedAt = DateTimeOffset.UtcNow, CompletedAt = DateTimeOffset.UtcNow });
         Assert.Equal("0", (await admin.Get("/api/patches")).Is(200).Header("X-Total-Count")); // what people asked for
@@ -61,11 +62,11 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
             (security[0].GetProperty("package").GetString(), security[0].GetProperty("available").GetString(),
                 security[0].GetProperty("machines").GetInt32()));
         Assert.Equal(1, security.GetArrayLength());
-        Assert.Matches(@"nginx .* 1\.24\.0 .* security .* 2 ", await Ctl(server, admin, "updates", "--security"));
-        Assert.Matches($@"{web.Name} .* mysql-server .* held ", await Ctl(server, admin, "updates", web.Name));
+        Assert.Matches(@"nginx .* 1\.24\.0 .* security .* 2 ", await Ctl(own, admin, "updates", "--security"));
+        Assert.Matches($@"{web.Name} .* mysql-server .* held ", await Ctl(own, admin, "updates", web.Name));
 
         (await admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, web), "apply"))).Is(202);
-        var apply = await host.NextJob();
+        var apply = await host.TakePatch(web, "apply");
         Assert.False(apply.Gentle);
         await host.Report(Some.Success(apply));
         Assert.Equal(["mc", "mysql-server"], (await admin.Get($"/api/updates?agent_id={web.Name}")).Is(200).Json.EnumerateArray()
@@ -75,7 +76,7 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
         var failed = await Order("apply");
         await host.Report(new(failed.Id, JobOutcome.Failed, "no") { Code = "no-space", StartedAt = DateTimeOffset.UtcNow });
         await host.ReportInventory(Some.Healthy(host, web));
-        await host.Report(FindOtherUpdate(await host.NextJob()));
+        await host.Report(FindOtherUpdate(await host.TakePatch(web, "dry-run")));
         Assert.Equal(failed.Id.Value, (await admin.Get($"/api/agents/{web.Name}")).Text("update_operation"));
         Assert.Equal("1", (await admin.Get("/api/agents?filter=update_failure=='no-space'")).Header("X-Total-Count"));
         await host.Report(FindOtherUpdate(await Order("dry-run")));
@@ -85,7 +86,7 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
         await host.ReportInventory(Some.Healthy(host, [.. Enumerable.Range(0, 5).Select(_ => Some.Container())]));
         for (var left = 5; left > 0; left--)
         {
-            await host.Report(Some.Success(await host.NextJob()) with { CompletedAt = DateTimeOffset.UtcNow });
+            await host.Report(Some.Success(await host.TakeAnyPatch("dry-run")) with { CompletedAt = DateTimeOffset.UtcNow });
         }
 
         Assert.Equal(5, (await admin.Get("/api/agents?filter=proxmox_role=='guest'%26%26update_status=='pending'")).Json.GetArrayLength());
@@ -93,7 +94,7 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
         async Task<PatchGuest> Order(string mode)
         {
             (await admin.PostLikeCurl("/api/patches", Some.Order(web.Name, mode))).Is(202);
-            return await host.NextJob();
+            return await host.TakePatch(web, mode);
         }
 
         // If a check listed nginx again, the server would conclude that the owner had undone its update.
@@ -109,37 +110,37 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
     [Fact]
     public async Task Named_packages_are_installed_without_the_others_and_a_deleted_container_lacks_nothing()
     {
-        await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
+        await using var host = await HostPeer.Register(server.Admin, Some.Cluster());
         var web = Some.Container();
-        await host.ConnectWith(shared.Server.Url, web);
+        await host.ConnectWith(server.Url, web);
         (await Install("nginx")).IsProblem(409, "not-pending");
         (await Install("ng*")).NamesField("packages");
-        (await shared.Admin.Send("POST", $"/api/agents/{web.Name}/diagnose?changelog=-x")).NamesField("changelog");
-        (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(web.Name))).Is(202);
-        await host.Report(Some.Success(await host.NextJob()));
+        (await server.Admin.Send("POST", $"/api/agents/{web.Name}/diagnose?changelog=-x")).NamesField("changelog");
+        (await server.Admin.PostLikeCurl("/api/patches", Some.Order(web.Name))).Is(202);
+        await host.Report(Some.Success(await host.TakePatch(web, "dry-run")));
         var named = new { agent_id = web.Name, mode = "dry-run", packages = (string[])["nginx", "vim"], exclusions = (string[])["mc"] };
-        var plan = (await shared.Admin.PostJson("/api/patches", named)).Is(202).Text("operation_id");
-        var dryRun = await host.NextJob();
+        var plan = (await server.Admin.PostJson("/api/patches", named)).Is(202).Text("operation_id");
+        var dryRun = await host.TakePatch(web, "dry-run");
         Assert.Equal(["mc", "only::nginx", "only::vim"], dryRun.Exclusions);
         await host.Report(Some.Success(dryRun));
-        var shown = (await shared.Admin.Get($"/api/patches/{plan}")).Json;
+        var shown = (await server.Admin.Get($"/api/patches/{plan}")).Json;
         Assert.Equal("""["mc"] ["nginx","vim"]""", $"{shown.GetProperty("exclusions")} {shown.GetProperty("only_packages")}");
 
         var approved = new { agent_id = web.Name, mode = "apply", plan, exclusions = (string[])[] };
-        (await shared.Admin.PostJson("/api/patches", approved)).Is(202);
-        Assert.Equal(["only::nginx", "only::vim"], (await host.NextJob()).Exclusions);
+        (await server.Admin.PostJson("/api/patches", approved)).Is(202);
+        Assert.Equal(["only::nginx", "only::vim"], (await host.TakePatch(web, "apply")).Exclusions);
 
         await host.ReportInventory(Some.Placed(host));
-        await Waiting.Until(() => shared.Admin.Get($"/api/updates?cluster={host.Cluster}"), all => all.Body is "[]", "its updates to go");
+        Assert.Equal("[]", (await server.Admin.Get($"/api/updates?cluster={host.Cluster}")).Body);
 
         Task<Answer> Install(params string[] packages) =>
-            shared.Admin.PostJson("/api/patches", new { agent_id = web.Name, mode = "apply", packages });
+            server.Admin.PostJson("/api/patches", new { agent_id = web.Name, mode = "apply", packages });
     }
 
-    private static async Task<string> Ctl(ServerProcess server, Caller who, params string[] arguments)
+    private static async Task<string> Ctl(ServerProcess own, Caller who, params string[] arguments)
     {
         await using var program = new RunningProgram([BuiltProgram.Of("Ctl"), .. arguments],
-            new Dictionary<string, string> { ["NANNY_URL"] = server.Url.ToString(), ["NANNY_TOKEN"] = who.Token! });
+            new Dictionary<string, string> { ["NANNY_URL"] = own.Url.ToString(), ["NANNY_TOKEN"] = who.Token! });
         Assert.True(await program.Exit() is 0, program.Log);
         return program.Log;
     }
@@ -151,7 +152,7 @@ public sealed class UpdateTests(SharedServer shared) : IDisposable
     [InlineData("filter=nginx", "filter")]
     public async Task What_is_wrong_is_named(string query, string field)
     {
-        (await shared.Admin.Get($"/api/updates?{query}")).NamesField(field);
-        (await shared.Admin.Get($"/api/updates/packages?{query}")).NamesField(field);
+        (await server.Admin.Get($"/api/updates?{query}")).NamesField(field);
+        (await server.Admin.Get($"/api/updates/packages?{query}")).NamesField(field);
     }
 }

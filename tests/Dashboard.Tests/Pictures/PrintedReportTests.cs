@@ -114,7 +114,7 @@ public sealed class PrintedReportTests
             {
                 while (!host.HasNoJob())
                 {
-                    await Finish(host, await host.NextPatch(), updates);
+                    await Finish(host, await host.TakeAnyPatch(mode), updates);
                 }
             }
 

@@ -40,7 +40,7 @@ public sealed class ScheduleStateTests
             "POST", "/api/schedules",
             """{"name":"Asks","action":"patch-guests","when":"0 0 29 2 *","approval_hours":1,"names":["immich"]}""");
         await staged.Fleet.Send("POST", "/api/schedules/Asks/runs", "{}");
-        await staged.Fleet["pve2"].Report(Some.Success(await staged.Fleet["pve2"].NextJob()));
+        await staged.Fleet["pve2"].Report(Some.Success(await staged.Fleet["pve2"].TakePatch("immich", "dry-run")));
         await staged.Tab.Visit("/schedules/Asks");
         await Expect(page.GetByRole(AriaRole.Row, new() { Name = "nginx" })).ToContainTextAsync("1.24.0");
         await Expect(page.GetByText("Approve by")).ToBeVisibleAsync();

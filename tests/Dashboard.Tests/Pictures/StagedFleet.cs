@@ -127,7 +127,7 @@ internal sealed class StagedFleet(Caller admin, Uri server) : IAsyncDisposable
         var checks = 1 + guests.Count(guest => guest is { Type: GuestType.Lxc, Status: GuestStatus.Running });
         for (var answered = 0; answered < checks; answered++)
         {
-            var job = await peer.NextPatch();
+            var job = await peer.TakeAnyPatch("dry-run");
             var place = Array.FindIndex(guests, guest => guest.Vmid == job.Target);
             string[] none = [];
             var updates = place < 0 ? host.Updates : host.Guests[place].Updates;

@@ -49,7 +49,7 @@ internal static class StagedUpgrade
     {
         foreach (var (name, _, output) in Hosts)
         {
-            var job = await fleet[name].NextJob<Diagnose>();
+            var job = await fleet[name].TakeOwn<Diagnose>();
             await fleet[name].Report(new(job.Id, JobOutcome.Succeeded, null) { StandardOutput = output });
         }
     }

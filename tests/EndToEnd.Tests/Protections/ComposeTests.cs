@@ -295,7 +295,7 @@ public sealed class ComposeTests(ProtectionLab lab) : IClassFixture<ProtectionLa
         await machine.Succeed($"set -e; server={new Uri(lab.Server.Url).Authority}\n{StartEngine}");
         await machine.Register(lab.Server);
         await machine.Succeed("systemctl enable --now nannyagent");
-        await lab.Server.Until(() => lab.Server.Get($"/api/agents/{Id}"), row => row["os"] is not null, "its report");
+        await lab.Server.Ready(Id);
         await StartProject(Shop, "docker compose up -d");
 
         await IsUpdated();

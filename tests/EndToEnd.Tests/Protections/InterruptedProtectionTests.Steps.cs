@@ -161,7 +161,7 @@ public sealed partial class InterruptedProtectionTests
         await machine.HideNetworkCards();
         await machine.Register(lab.Server);
         await machine.Succeed("printf '\\nupdate_commands: true\\n' >>/etc/nannyagent/config.yml; systemctl enable --now shop nannyagent");
-        var row = await lab.Server.Until(() => lab.Server.Get("/api/agents/systemd-04"), one => one["os"] is not null, "its report");
+        var row = await lab.Server.Ready("systemd-04");
         await lab.Lab.Verb("conf", "204", "scsi0", "thin:vm-204-disk-0,size=4G");
         await lab.Lab.Verb("vm", "204", "on");
         await lab.Server.PatchAgent("204", $$"""{"vm_agent":"{{row["id"]}}"}""");

@@ -42,7 +42,7 @@ public sealed partial class ReleaseUpgradeTests
         await ReleasedCtl(lab, 0, "rolling-update", "start", cluster, "--mode", "apply", "--settle-seconds", "1", "--detach");
         var ended = await Waiting.Until(
             async () => (await lab.Server.Get("/api/campaigns"))[0]!, campaign => $"{campaign["status"]}" is not "running",
-            "the rolling update to end", Waiting.Limit * Hosts.Length);
+            "the rolling update to end");
         Assert.True($"{ended["status"]}" is "completed", $"{ended}");
         Assert.Contains(",completed,", await ReleasedCtl(lab, 0, "rolling-update", "list", "-o", "csv"));
         Assert.Contains("quorum held", await lab.Lab.Verb("referee"));

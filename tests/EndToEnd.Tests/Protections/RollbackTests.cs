@@ -330,7 +330,7 @@ public sealed class RollbackTests(ProtectionLab lab)
         await machine.HideNetworkCards();
         await machine.Register(lab.Server);
         await machine.Succeed("systemctl enable --now shop nannyagent");
-        var row = await lab.Server.Until(() => lab.Server.Get("/api/agents/systemd-01"), one => one["os"] is not null, "its report");
+        var row = await lab.Server.Ready("systemd-01");
         await Vm(202, $$"""{"vm_agent":"{{row["id"]}}"}""");
 
         await lab.AcceptDataLoss(202);

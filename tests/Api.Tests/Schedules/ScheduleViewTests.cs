@@ -5,30 +5,30 @@ using static NannyOrleans.Api.Tests.Schedules.SimulatedFleet;
 
 namespace NannyOrleans.Api.Tests.Schedules;
 
-/// <summary>Schedules and freezes on the shared server: each names clusters of its own, and its window is years away.</summary>
+/// <summary>What the API shows of schedules and freezes, and to whom.</summary>
 [NotQuick]
-[Collection(Http.AccessTests.PausesSchedules)]
-public sealed class SharedScheduleTests(SharedServer shared)
+[Collection<Stepped>]
+public sealed class ScheduleViewTests(SteppedServer server)
 {
-    private Caller Admin => shared.Admin;
+    private Caller Admin => server.Admin;
 
     [Fact]
     public async Task A_role_for_one_cluster_sees_its_part_of_a_schedule_and_nothing_of_other_clusters()
     {
         await using var mine = await HostPeer.Register(Admin, Some.Cluster());
         await using var other = await HostPeer.Register(Admin, Some.Cluster());
-        await mine.ConnectWith(shared.Server.Url, Some.Container("own-guest"));
-        await other.ConnectWith(shared.Server.Url, Some.Container("secret-guest"), Some.Container("secret-too"));
+        await mine.ConnectWith(server.Url, Some.Container("own-guest"));
+        await other.ConnectWith(server.Url, Some.Container("secret-guest"), Some.Container("secret-too"));
         var both = $"both-{Some.Vmid()}";
         var theirs = $"secret-{Some.Vmid()}";
         await Save(both, """ "names":["own-guest","secret-guest"],"filter":"name!='secret-too'","options":{"exclusions":["secret"]} """);
         await Save(theirs, """ "names":["secret-guest"] """);
         var path = $"/api/schedules/{both}";
         var id = (await Admin.Send("POST", $"{path}/runs")).Is(202).Text("id");
-        await mine.Report(Some.Success(await mine.NextJob()));
-        await other.Report(Some.Success(await other.NextJob()));
-        await Waiting.Until(() => Admin.Get(path), answer => answer.Body.Contains("awaiting-approval"), "the plan");
-        var local = await shared.SignIn(("operator", mine.Cluster.Value), ("approver", mine.Cluster.Value));
+        await mine.Report(Some.Success(await mine.TakePatch("own-guest", "dry-run")));
+        await other.Report(Some.Success(await other.TakePatch("secret-guest", "dry-run")));
+        await server.Until(() => Admin.Get(path), answer => answer.Body.Contains("awaiting-approval"), "the plan");
+        var local = await server.SignIn(("operator", mine.Cluster.Value), ("approver", mine.Cluster.Value));
 
         var seen = Assert.Single(Read<ScheduleView[]>((await local.Get("/api/schedules")).Is(200)));
         Assert.Equal((both, true, 1, 1), (seen.Name, seen.Partial, seen.Next!.Targets, seen.Current!.Total));
@@ -91,9 +91,9 @@ public sealed class SharedScheduleTests(SharedServer shared)
     {
         await using var named = await HostPeer.Register(Admin, Some.Cluster());
         await using var other = await HostPeer.Register(Admin, Some.Cluster());
-        await named.ConnectWith(shared.Server.Url, [.. Enumerable.Range(0, 100).Select(number => Some.Container($"named-{number}"))]);
-        await other.ConnectWith(shared.Server.Url, Some.Container("other-guest"));
-        var local = await shared.SignIn(("operator", other.Cluster.Value));
+        await named.ConnectWith(server.Url, [.. Enumerable.Range(0, 100).Select(number => Some.Container($"named-{number}"))]);
+        await other.ConnectWith(server.Url, Some.Container("other-guest"));
+        var local = await server.SignIn(("operator", other.Cluster.Value));
         var name = $"named-{Some.Vmid()}";
 
         // What this reads is kept for 5 ms a machine.
