@@ -124,5 +124,25 @@ public sealed class UpdatePolicyTests : IAsyncLifetime
         Assert.Equal(UpdatePolicies.RefusalCode, (await fleet.End(queued)).Failure?.Code);
     }
 
+    [Fact]
+    public async Task A_queued_update_waits_while_its_policy_cannot_be_read()
+    {
+        fleet.HostsReport = false;
+        await fleet.Restart();
+        var queued = await fleet.Install("web");
+        var web = await fleet.Machine("web");
+        await fleet.Grains.GetGrain<IClusterGrain>(web.Cluster.Value).AnnotateGuest(web.Guest!.Vmid, Set(UpdatePolicy.Ignored));
+        fleet.Failing.Method = "Inventory";
+        await fleet.Restart();
+
+        await fleet.Agents[0].Attach();
+        await fleet.Pass(TimeSpan.FromSeconds(5));
+        Assert.Empty(fleet.Done);
+
+        fleet.Failing.Method = null;
+        fleet.HostsReport = true;
+        Assert.Equal(UpdatePolicies.RefusalCode, (await fleet.End(queued)).Failure?.Code);
+    }
+
     private static AnnotationChange Set(UpdatePolicy policy) => new(null, null, null, null) { Policy = policy };
 }

@@ -3,6 +3,7 @@ using NannyOrleans.Domain;
 using NannyOrleans.Domain.Access;
 using NannyOrleans.Domain.Nodes;
 using NannyOrleans.Domain.Operations;
+using NannyOrleans.Domain.Targets;
 using NannyOrleans.Grains.Fleet;
 using NannyOrleans.Grains.Operations;
 
@@ -44,7 +45,9 @@ internal sealed class JobRuleRefresher(
     private async Task Refresh(OutboxEntry entry)
     {
         var refreshed = await grains.ReadRulesAgain(settings, entry);
-        if (refreshed is null)
+        var machines = await FindMachines(entry);
+        var isUnread = machines is [] && await grains.HasUnreadNode([store.Key.Cluster]);
+        if (refreshed is null || isUnread)
         {
             retry.Schedule();
             return;
@@ -52,7 +55,7 @@ internal sealed class JobRuleRefresher(
 
         var refusal = refreshed.Refusal
             ?? JobNeeds.Unmet(refreshed.Value!.Job, store.Key.Node, inventory.Latest.Report)
-            ?? await FindObstacle(entry);
+            ?? FindObstacle(entry, machines);
         if (refusal is not null)
         {
             await results.RecordRefusal(entry, refusal);
@@ -70,17 +73,27 @@ internal sealed class JobRuleRefresher(
         }
     }
 
-    private async Task<Refusal?> FindObstacle(OutboxEntry entry)
+    // Returns null for a job on the host that no policy applies to.
+    private async Task<IReadOnlyList<Target>?> FindMachines(OutboxEntry entry)
     {
-        if (entry.Job.Target is null)
+        var task = entry.Operation;
+        if (entry.Job.Target is not null)
         {
-            // The search covers other clusters too, because the policy of a VM also applies to the agent inside it.
-            var task = entry.Operation;
-            var machines = task.Work.ChangesMachine() ? await grains.Find(task.Target, ClusterScope.All) : [];
-            return machines is [var machine] ? machine.RefuseByPolicy(task.Work, task.Origin) : null;
+            return await grains.GetCluster(store.Key.Cluster).Find(task.Target, machines: null);
         }
 
-        var found = await grains.GetCluster(store.Key.Cluster).Find(entry.Operation.Target, machines: null);
-        return found is [var guest] ? guest.Dispute ?? guest.RefuseByPolicy(entry.Operation.Work, entry.Operation.Origin) : null;
+        // The search covers other clusters too, because the policy of a VM also applies to the agent inside it.
+        return task.Work.ChangesMachine() ? await grains.Find(task.Target, ClusterScope.All) : null;
+    }
+
+    private static Refusal? FindObstacle(OutboxEntry entry, IReadOnlyList<Target>? machines)
+    {
+        if (machines is not [var machine])
+        {
+            return null;
+        }
+
+        var dispute = entry.Job.Target is null ? null : machine.Dispute;
+        return dispute ?? machine.RefuseByPolicy(entry.Operation.Work, entry.Operation.Origin);
     }
 }
