@@ -134,6 +134,7 @@ public sealed class FleetTests(Installation installation) : IAsyncDisposable
         var host = fleet[Failing].Host;
         await Report(Failing);
         var job = await host.TakePatch($"web-{Failing}", "apply");
+        Assert.True(host.HasNoJob());
         await host.Report(new(job.Id, JobOutcome.Failed, "E: No space left") { Code = "no-space", StartedAt = DateTimeOffset.UtcNow });
         await tab.Visit("/");
         await Expect(NeedsYou).ToContainTextAsync($"site-{Failing} Rolling update halted at pve1.", AsRead);

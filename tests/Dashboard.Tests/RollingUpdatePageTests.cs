@@ -303,6 +303,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     private async Task Move(string from)
     {
         var job = await hosts[from].Take<MigrateGuest>("a migration", _ => true);
+        Assert.False(hosts[from].HasJob<RebootHost>());
         guests[job.Vmid] = (job.To.Value, guests[job.Vmid].Guest);
         await Succeed(from, job);
     }
@@ -310,6 +311,7 @@ public sealed class RollingUpdatePageTests : IAsyncLifetime
     private async Task Power(string host)
     {
         var job = await hosts[host].Take<PowerGuest>("a start or shutdown", _ => true);
+        Assert.False(hosts[host].HasJob<RebootHost>());
         var guest = guests[job.Vmid].Guest;
         guests[job.Vmid] = (host, guest with { Status = guest.Status is GuestStatus.Running ? GuestStatus.Stopped : GuestStatus.Running });
         await Succeed(host, job);

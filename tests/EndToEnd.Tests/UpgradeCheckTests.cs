@@ -10,8 +10,6 @@ public sealed class UpgradeCheckTests(Cluster cluster)
     public async Task A_host_is_checked_and_its_findings_are_read()
     {
         Cluster.NeedContainers();
-
-        // The test before this one may have killed the server.
         var answer = await cluster.Server.Client.PostAsJsonAsync("/api/upgrade-checks", new JsonObject { ["agent_id"] = "pve1" });
         Assert.True((int)answer.StatusCode is 202, await answer.Content.ReadAsStringAsync());
 

@@ -36,12 +36,12 @@ internal static class IdlePool
     /// <summary>Completes when the pool is idle.</summary>
     public static Task Next() => Enqueue(Waiters);
 
-    /// <summary>Completes when the pool is idle and nobody waits for <see cref="Next"/>, which means that the test is blocked too.</summary>
+    /// <summary>Completes when the pool is idle and nobody waits for <see cref="Next"/>, so the test is blocked too.</summary>
     public static Task NextStandstill() => Enqueue(LastWaiters);
 
     /// <summary>Describes the pool's load, for a timeout's message.</summary>
     public static string Describe() =>
-        $"{CountBusyThreads()} busy threads, {ThreadPool.PendingWorkItemCount} queued items, {connectionsInUse} database connections in use";
+        $"{CountBusyThreads()} busy threads, {ThreadPool.PendingWorkItemCount} queued items, {connectionsInUse} open queries";
 
     private static Task Enqueue(ConcurrentQueue<TaskCompletionSource> queue)
     {

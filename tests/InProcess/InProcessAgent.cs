@@ -15,7 +15,7 @@ namespace NannyOrleans.Tests.InProcess;
 /// <summary>The agent of a played host together with its hub: it calls the grains that the hub calls.</summary>
 internal sealed class InProcessAgent(InProcessFleet fleet, NodeKey key, PlayedHost host) : IAgentSession
 {
-    private readonly AgentId id = AgentId.Parse(Ulid.NewUlid().ToString());
+    private readonly AgentId id = AgentId.Parse(Ulid.NewUlid(fleet.Now).ToString());
 
     // The server sends a job again if a renewal overtakes its acknowledgement. Like a real agent, this one runs it only once.
     private readonly ConcurrentDictionary<JobId, Lazy<Task<JobReport>>> journal = [];

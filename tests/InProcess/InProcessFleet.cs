@@ -146,7 +146,7 @@ internal class InProcessFleet : PlayedFleet, IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for work that may need time. The clock only moves while neither the server nor the test can do anything else.</summary>
+    /// <summary>Waits for work that may need time. The clock only moves while both the server and the test are blocked.</summary>
     public async Task Await(Task work, string waitedFor)
     {
         var deadline = Now + LongestWait;
@@ -240,8 +240,10 @@ internal class InProcessFleet : PlayedFleet, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await StopSilo();
-        data.Dispose();
+        using (data)
+        {
+            await StopSilo();
+        }
     }
 
     protected async Task StartSilo()

@@ -23,8 +23,9 @@ internal sealed class OpenCalls : IIncomingGrainCallFilter, IOutgoingGrainCallFi
 
     public Task Invoke(IOutgoingGrainCallContext context)
     {
-        // A cluster only does so while it starts checks, which none of its calls waits for.
-        if (context.SourceId == context.TargetId && context.Grain is not IClusterGrain)
+        // A cluster reads itself while it starts checks, which none of its calls waits for.
+        var isForCheck = context.Grain is IClusterGrain && context.MethodName is nameof(IClusterGrain.Find) or nameof(IClusterGrain.View);
+        if (context.SourceId == context.TargetId && !isForCheck)
         {
             SelfCall = $"{context.MethodName} of {context.TargetId}";
         }

@@ -240,7 +240,6 @@ public sealed class LargeFleetTests : IAsyncLifetime
         await AddEmptyClusters(SearchRound.MostSearchedWhole);
         await fleet.SearchForAlerts();
 
-        // The clock goes on during the first search. On a slow machine, many clusters are due again after it.
         await fleet.Pass(InProcessFleet.Step);
         var agent = fleet.Agents[0];
         var began = fleet.Now;

@@ -7,7 +7,7 @@ using Orleans.Core.Internal;
 
 namespace NannyOrleans.Scenarios.Tests;
 
-/// <summary>A grain deactivates after a failed write and when its silo stops. It takes no calls until its running ones have ended.</summary>
+/// <summary>A deactivating grain takes no calls until its running ones have ended.</summary>
 public sealed class LongPollTests
 {
     [Fact]

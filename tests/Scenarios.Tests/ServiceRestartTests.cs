@@ -253,7 +253,7 @@ public sealed class ServiceRestartTests : IAsyncLifetime
     {
         var machine = await fleet.Machine(name);
         var restart = OperationTarget.Of(machine).Value!.Reboot(fleet.NewId(), null, 900, 900, "admin", fleet.Now);
-        await fleet.Grains.StartReboot(restart, machine, force: false, TimeProvider.System);
+        await fleet.Await(clock => fleet.Grains.StartReboot(restart, machine, force: false, clock));
         await fleet.End(restart.Job.Id);
         return fleet.Done.Single(work => work.Job.Id == restart.Job.Id).Job.Protection is not null;
     }

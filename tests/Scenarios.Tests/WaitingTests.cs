@@ -3,15 +3,15 @@ namespace NannyOrleans.Scenarios.Tests;
 public sealed class WaitingTests
 {
     [Theory]
-    [InlineData(10, 500, 80)] // the silence before the wait doesn't count
-    [InlineData(90, 500, 0)]
-    [InlineData(300, 20, 70)]
-    [InlineData(300, 90, 0)]
-    [InlineData(630, 1, 0)] // a program that logs the same failure again and again
-    public void A_wait_for_a_real_program_goes_on_while_something_progresses(int waited, int sinceProgress, int left)
+    [InlineData(0.5, 5, 0.5)] // the silence before the wait doesn't count
+    [InlineData(1, 5, 0)]
+    [InlineData(3, 0.25, 0.75)]
+    [InlineData(3, 1, 0)]
+    [InlineData(7, 0, 0)] // a program that logs the same failure again and again
+    public void A_wait_for_a_real_program_goes_on_while_something_progresses(double waited, double sinceProgress, double left)
     {
-        var timeLeft = Waiting.GetTimeLeft(TimeSpan.FromSeconds(waited), TimeSpan.FromSeconds(sinceProgress), TimeSpan.FromSeconds(90));
+        var limit = Waiting.Limit;
 
-        Assert.Equal(TimeSpan.FromSeconds(left), timeLeft);
+        Assert.Equal(left * limit, Waiting.GetTimeLeft(waited * limit, sinceProgress * limit, limit));
     }
 }

@@ -1,6 +1,6 @@
 namespace NannyOrleans.Tests.Support;
 
-/// <summary>Waits for real programs. A wait fails when nothing has progressed for its limit, so a slow machine only makes it longer.</summary>
+/// <summary>Waits for real programs. A wait only fails when nothing progresses, so a slow machine just makes it longer.</summary>
 internal static class Waiting
 {
     // In a long run, dozens of containers share two cores. Beside the played year, a test takes several times as long as alone.
@@ -15,7 +15,7 @@ internal static class Waiting
 
     private static long progressAt;
 
-    /// <summary>Extends all waits. A <c>RunningProgram</c> calls it for each line, because servers and agents log each step of their work.</summary>
+    /// <summary>Extends all waits. Each line of a <c>RunningProgram</c> does, because servers and agents log their steps.</summary>
     public static void NoteProgress() => Volatile.Write(ref progressAt, Environment.TickCount64);
 
     public static async Task<T> Within<T>(this Task<T> task, string waitedFor)
@@ -67,16 +67,17 @@ internal static class Waiting
         }
     }
 
-    /// <summary>Returns how much longer a wait may take. A program that keeps logging without getting anywhere only extends it sevenfold.</summary>
+    /// <summary>Returns how much longer a wait may take. Extensions are limited, because a program may log the same failure forever.</summary>
     public static TimeSpan GetTimeLeft(TimeSpan waited, TimeSpan sinceProgress, TimeSpan limit)
     {
         var silence = sinceProgress < waited ? sinceProgress : waited;
         var untilTooSilent = limit - silence;
-        var untilTooLong = (7 * limit) - waited;
+        var untilTooLong = limit + (6 * Limit) - waited;
         return untilTooSilent < untilTooLong ? untilTooSilent : untilTooLong;
     }
 
-    private static TimeSpan GetTimeLeft(long began, TimeSpan limit) => GetTimeLeft(Since(began), Since(Volatile.Read(ref progressAt)), limit);
+    private static TimeSpan GetTimeLeft(long began, TimeSpan limit) =>
+        GetTimeLeft(Since(began), Since(Volatile.Read(ref progressAt)), limit);
 
     private static TimeSpan Since(long tickCount) => TimeSpan.FromMilliseconds(Environment.TickCount64 - tickCount);
 

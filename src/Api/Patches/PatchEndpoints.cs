@@ -81,7 +81,7 @@ internal static class PatchEndpoints
 
         try
         {
-            var queued = await grains.Start(settings, dependencies, log, id, request, target, who.Name, clock.GetUtcNow());
+            var queued = await grains.Start(settings, dependencies, log, id, request, target, who.Name, clock);
             return queued.IsRefused
                 ? TypedResults.Problem(queued.Refusal.ToProblem())
                 : TypedResults.Accepted($"/api/patches/{queued.Value.Id}", PatchView.Of(queued.Value, output: null));

@@ -26,8 +26,9 @@ internal static class PatchStart
     /// <returns>The operation, or why there is none.</returns>
     internal static async Task<Outcome<OperationRecord>> Start(
         this IGrainFactory grains, PatchSettings settings, DependencyCache dependencies, OperationLog log, JobId id, PatchRequest request,
-        Target target, string requestedBy, DateTimeOffset now)
+        Target target, string requestedBy, TimeProvider clock)
     {
+        var now = clock.GetUtcNow();
         var run = request.DryRun is { } asked ? await grains.GetGrain<IOperationGrain>(asked.Value).Get() : null;
         var plan = request.DryRun is { } named ? PinnedPlan.Of(named, run, target.Id) : null;
         if (plan is { IsRefused: true })
@@ -48,7 +49,7 @@ internal static class PatchStart
 
         if (target.Guest is { } vm && GuestAgents.NeedsRetry(vm))
         {
-            await new GuestAgentRetries(grains, TimeProvider.System).Retry(target);
+            await new GuestAgentRetries(grains, clock).Retry(target);
             target = await grains.Find(target.Id, ClusterScope.All) is [var refreshed] ? refreshed : target;
         }
 

@@ -205,7 +205,9 @@ internal sealed class CampaignWorkers(ClusterId cluster, IGrainFactory grains, P
         {
             var asked = approved with { Mode = PatchMode.DryRun, Plan = null, Campaign = null };
             var entry = await grains.PreparePatch(settings, id, target, asked, now);
-            Take(work, entry.IsRefused ? entry.Refusal : (await grains.QueueAtNode(entry.Value)).Refusal);
+
+            // Not with Queue, which would call this rolling update's own grain.
+            Take(work, entry.IsRefused ? entry.Refusal : (await grains.NodeOf(entry.Value.Operation).Enqueue(entry.Value)).Refusal);
             return null;
         }
 

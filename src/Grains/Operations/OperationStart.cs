@@ -246,20 +246,14 @@ public static class OperationStart
     /// <summary>Queues it at its node. An exception says nothing about whether it is queued; asking again with the same id is harmless.</summary>
     public static async Task<Outcome<OperationRecord>> Queue(this IGrainFactory grains, OutboxEntry entry)
     {
+        Traces.Mark(entry.Operation);
         var refusal = await grains.RefusedByHandOver(entry.Operation) ?? await grains.RefusedUpgradeCheck(entry.Operation);
         if (refusal is not null)
         {
             return refusal;
         }
 
-        return await grains.QueueAtNode(entry);
-    }
-
-    /// <summary>The same without asking the cluster's rolling update, for work that the rolling update itself requests.</summary>
-    internal static Task<Outcome<OperationRecord>> QueueAtNode(this IGrainFactory grains, OutboxEntry entry)
-    {
-        Traces.Mark(entry.Operation);
-        return grains.NodeOf(entry.Operation).Enqueue(entry);
+        return await grains.NodeOf(entry.Operation).Enqueue(entry);
     }
 
     /// <summary>The node that carries an operation out.</summary>

@@ -147,7 +147,7 @@ public sealed class AgentChangeTests(SharedServer shared)
     {
         await using var host = await HostPeer.Register(shared.Admin, Some.Cluster());
         (await shared.Admin.Patch($"/api/agents/{host.Id}", """{"notes":null,"tags":["a"]}""")).Is(200);
-        var entry = Assert.Single((await shared.Admin.Get("/api/audit?limit=1000")).Is(200).Json.EnumerateArray(), one => one.GetProperty("target").GetString() == host.Id.Value);
+        var entry = Assert.Single((await shared.Admin.Get($"/api/audit?target={host.Id}")).Is(200).Json.EnumerateArray(), one => one.GetProperty("target").GetString() == host.Id.Value);
         Assert.Equal(("person admin", "annotate", "asked"), (entry.GetProperty("actor").GetString(), entry.GetProperty("action").GetString(), entry.GetProperty("result").GetString()));
         var detail = JsonElement.Parse(entry.GetProperty("detail").GetString()!);
         Assert.Equal(["notes", "tags"], detail.EnumerateObject().Select(field => field.Name).Order(StringComparer.Ordinal));
@@ -155,7 +155,7 @@ public sealed class AgentChangeTests(SharedServer shared)
         // The newest first, and no more than asked for.
         (await shared.Admin.Patch($"/api/agents/{host.Id}", """{"notes":"second"}""")).Is(200);
         Assert.Equal(1, (await shared.Admin.Get("/api/audit?limit=1")).Is(200).Json.GetArrayLength());
-        var mine = (await shared.Admin.Get("/api/audit?limit=1000")).Json.EnumerateArray().Where(one => one.GetProperty("target").GetString() == host.Id.Value).ToArray();
+        var mine = (await shared.Admin.Get($"/api/audit?target={host.Id}")).Json.EnumerateArray().Where(one => one.GetProperty("target").GetString() == host.Id.Value).ToArray();
         Assert.Contains("second", mine[0].GetProperty("detail").GetString(), StringComparison.Ordinal);
     }
 

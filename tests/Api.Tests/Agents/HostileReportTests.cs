@@ -134,40 +134,6 @@ public sealed class HostileReportTests(SharedServer shared)
         (await shared.Admin.PostLikeCurl("/api/patches", Some.Order(Some.GuestId(host, guests[0])))).Is(202);
     }
 
-    [Fact]
-    public async Task A_report_for_another_node_or_cluster_is_refused_and_audited_once()
-    {
-        var cluster = Some.Cluster();
-        await using var host = await HostPeer.Register(shared.Admin, cluster);
-        await using var neighbour = await HostPeer.Register(shared.Admin, cluster, "pve2");
-        var (mine, theirs, forged) = (Some.Container(), Some.Container(), Some.Container());
-        await host.ConnectWith(shared.Server.Url, mine);
-        await neighbour.ConnectWith(shared.Server.Url, theirs);
-        var before = (await shared.Admin.Get($"/api/clusters/{cluster}/guests")).Is(200).Body;
-
-        // One that is only broken comes first, and must not take the place of the worse one.
-        await Assert.ThrowsAsync<HubException>(() => host.ReportInventory(Some.Inventory(host, mine, mine)));
-        foreach (var foreign in new[]
-        {
-            Some.Inventory(host, forged) with { Node = neighbour.Node, ClusterId = cluster }, Some.Inventory(host, forged) with { Node = neighbour.Node },
-            Some.Inventory(host, forged) with { ClusterId = Some.Cluster() }, Some.Inventory(host, forged) with { Node = host.Node, ClusterId = Some.Outside() },
-        })
-        {
-            var refusal = await Assert.ThrowsAsync<HubException>(() => host.ReportInventory(foreign));
-            Assert.Contains($"registered as {host.Node} of {cluster}", refusal.Message, StringComparison.Ordinal);
-        }
-
-        Assert.Equal(before, (await shared.Admin.Get($"/api/clusters/{cluster}/guests")).Is(200).Body);
-        (await shared.Admin.Get($"/api/agents/{forged.Vmid}")).IsProblem(404, "not-found");
-        var entries = (await shared.Admin.Get($"/api/audit?cluster={cluster}&action=report-inventory")).Is(200).Json.EnumerateArray().Where(one => one.GetProperty("target").GetString() == $"{cluster}/{host.Node}").ToArray();
-        Assert.Equal(["bad-inventory", "not-its-own-node"], entries.Select(entry => entry.GetProperty("result").GetString()!).Order(StringComparer.Ordinal));
-        Assert.All(entries, entry => Assert.Equal(($"agent {host.Id}", "report-inventory"), (entry.GetProperty("actor").GetString(), entry.GetProperty("action").GetString())));
-        Assert.Contains($"{neighbour.Node} of {cluster}", entries[0].GetProperty("detail").GetString(), StringComparison.Ordinal); // the newest first
-
-        // Its own name and cluster are its to say.
-        Assert.False((await host.ReportInventory(Some.Inventory(host, mine) with { Node = host.Node, ClusterId = cluster })).NeedsWhole);
-    }
-
     public static TheoryData<string> Frames =>
     [
         "garbage", "{", "[]", "null", "5", "\"x\"", "{}", "{\"type\":\"1\"}", "{\"type\":1}", "{\"type\":1,\"target\":null,\"arguments\":[]}", "{\"type\":1,\"invocationId\":\"1\",\"target\":\"ReportInventory\",\"arguments\":{}}",

@@ -20,7 +20,7 @@ public sealed class BatchTests(SteppedServer server)
         (await Plan(web.Name, soon)).Is(202);
 
         var job = await host.TakePatch(web, "apply");
-        Assert.True(server.Now >= soon);
+        Assert.InRange(server.Now, soon, soon.AddSeconds(5));
         Assert.Equal((web.Vmid, soon.AddHours(4)), (job.Vmid, job.StartBy));
         Assert.Contains(tomorrow, (await server.Admin.Get($"{Path}/planned")).Is(200).Body);
         var stranger = await server.SignIn(("viewer", (await HostPeer.Register(server.Admin, Some.Cluster())).Cluster.Value));

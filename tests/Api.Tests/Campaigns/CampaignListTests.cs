@@ -18,7 +18,7 @@ public sealed class CampaignListTests(SteppedServer server)
         await Ends(one, first);
         var again = await Start(one);
         (await server.Admin.PostLikeCurl($"{Path(two)}/{second}/pause", "")).Is(202);
-        Assert.Contains("\"status\":\"paused\"", (await who.Get("/api/campaigns?ended=false")).Body, StringComparison.Ordinal);
+        await server.Until(() => who.Get("/api/campaigns?ended=false"), list => list.Body.Contains("\"status\":\"paused\""), "the pause");
 
         Assert.Equal($"3: {again} {second} {first}", await Listed(who, ""));
         Assert.Equal($"1: {first}", await Listed(who, "?ended=true"));

@@ -145,7 +145,7 @@ public sealed class DeviceTests(SharedServer shared)
         (await shared.Admin.With(host.AccessToken).Get("/api/scripts/apt-update.sh/content")).IsProblem(403, "forbidden");
         (await shared.Admin.Get($"/api/agents/{host.Id}")).IsProblem(404, "not-found");
         Assert.Equal("interrupted", (await shared.Admin.Get($"/api/patches/{running}")).Is(200).Text("status"));
-        Assert.Contains((await shared.Admin.Get("/api/audit?limit=1000")).Json.EnumerateArray(), entry => entry.GetProperty("action").GetString() is "revoke-agent" && entry.GetProperty("target").GetString() == host.Id.Value);
+        Assert.Contains((await shared.Admin.Get($"/api/audit?target={host.Id}")).Json.EnumerateArray(), entry => entry.GetProperty("action").GetString() is "revoke-agent" && entry.GetProperty("target").GetString() == host.Id.Value);
 
         await using var again = await HostPeer.Register(shared.Admin, cluster);
         await again.ConnectWith(shared.Server.Url, web);

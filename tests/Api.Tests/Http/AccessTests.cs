@@ -422,7 +422,8 @@ public sealed class AccessTests(SteppedServer server, SharedServer shared)
         var program = caller.With((await caller.PostJson("/api/tokens", token)).Is(201).Text("token"));
         (await program.Get("/api/session")).Is(200);
 
-        await server.Until(() => program.Get("/api/session"), answer => answer.Status is 401, "the token to expire");
+        await server.Pass(TimeSpan.FromSeconds(15));
+        (await program.Get("/api/session")).Is(401);
     }
 
     [Fact]

@@ -18,7 +18,9 @@ public sealed class OperationTests(SteppedServer server)
         await host.ReportInventory(Some.Healthy(host, web));
         var campaign = (await server.Admin.PostLikeCurl($"/api/clusters/{host.Cluster}/campaigns", """{"mode":"apply","reboot":"always"}""")).Is(202).Text("id");
         host.AnswerDiscovers(() => Some.Healthy(host, web));
-        await host.Report(Some.Success(await host.TakeOwnPatch("apply")));
+        var update = await host.TakeOwnPatch("apply");
+        Assert.True(host.HasNoJob());
+        await host.Report(Some.Success(update));
         var step = await host.Take<PowerGuest>(web.Name);
 
         var begun = await Get(server.Admin, step.Id.Value);

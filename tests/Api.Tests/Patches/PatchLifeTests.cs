@@ -31,7 +31,7 @@ public sealed class PatchLifeTests(SteppedServer server)
         await host.Report(new(job.Id, JobOutcome.Running, null) { StartedAt = Some.Noon });
         Assert.Equal("running", (await Operation(id)).Text("status"));
         await host.Report(Some.Success(job));
-        Assert.True(host.HasNoJob());
+        Assert.Equal((true, 0), (host.HasNoJob(), host.Repeats));
 
         var result = await Operation(id);
         Assert.Equal(("succeeded", id, Some.GuestId(host, container), "pve1"), (result.Text("status"), result.Text("operation_id"), result.Text("agent_id"), result.Text("node")));

@@ -11,7 +11,7 @@ using NannyOrleans.Tests.InProcess;
 
 namespace NannyOrleans.Api.Tests.Support;
 
-/// <summary>A fleet whose silo runs inside the API, which is called through memory, so that settling includes requests and the hub.</summary>
+/// <summary>A fleet whose silo runs inside the API. It is called through memory, so settling includes requests and the hub.</summary>
 internal sealed class ApiFleet : InProcessFleet
 {
     private static int count;
@@ -70,7 +70,8 @@ internal sealed class ApiFleet : InProcessFleet
 
         public override Task Await(Task work, string waitedFor) => fleet.Await(work, waitedFor);
 
-        public override Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor) => fleet.Until(ask, isThere, waitedFor);
+        public override Task<T> Until<T>(Func<Task<T>> ask, Func<T, bool> isThere, string waitedFor) =>
+            fleet.Until(ask, isThere, waitedFor);
 
         public override Task NextMoment() => fleet.NextStep();
 

@@ -52,6 +52,9 @@ internal sealed class HostPeer : IAsyncDisposable
     /// <summary>The server's time, which is the host's too.</summary>
     public DateTimeOffset Now => Line.Now;
 
+    /// <summary>How often a job has arrived again on this connection, before it was reported.</summary>
+    public int Repeats => jobs.Repeats;
+
     private ServerLine Line { get; set; } = ServerLine.Sockets;
 
     /// <summary>The device flow to its end, approved by a person's token.</summary>
@@ -138,7 +141,8 @@ internal sealed class HostPeer : IAsyncDisposable
             guests[Some.GuestId(this, guest)] = guest.Vmid;
         }
 
-        return Line.Await(connection!.InvokeCoreAsync<InventoryAnswer>(AgentHub.ReportInventory, [inventory]), "the answer to an inventory");
+        var answer = connection!.InvokeCoreAsync<InventoryAnswer>(AgentHub.ReportInventory, [inventory]);
+        return Line.Await(answer, "the answer to an inventory");
     }
 
     /// <summary>Answers the server's requests for an inventory until this connection ends.</summary>
@@ -157,10 +161,15 @@ internal sealed class HostPeer : IAsyncDisposable
         await Line.Until(() => admin.Get($"/api/agents/{Id}"), row => row.Text("status") is "offline", "the host to be seen offline");
     }
 
-    public Task Report(JobReport report) => Call(AgentHub.ReportJob, report);
+    public async Task Report(JobReport report)
+    {
+        await Call(AgentHub.ReportJob, report);
+        jobs.NoteReport(report.Id);
+    }
 
     /// <summary>Says anything at all; returns when the server has answered, throws when it refused.</summary>
-    public Task Call(string method, object? argument) => Line.Await(connection!.InvokeCoreAsync(method, [argument]), $"the answer to {method}");
+    public Task Call(string method, object? argument) =>
+        Line.Await(connection!.InvokeCoreAsync(method, [argument]), $"the answer to {method}");
 
     /// <summary>Waits for a container's dry run or installation. The mode is <c>dry-run</c> or <c>apply</c>, as in a request.</summary>
     public Task<PatchGuest> TakePatch(GuestSeen container, string mode) =>
@@ -202,6 +211,9 @@ internal sealed class HostPeer : IAsyncDisposable
 
     /// <summary>Whether no job has come that was not taken. Ask after an answered call: what was sent before the answer has come before it.</summary>
     public bool HasNoJob() => jobs.Waiting.Count is 0;
+
+    public bool HasJob<T>()
+        where T : Job => jobs.Waiting.OfType<T>().Any();
 
     public ValueTask DisposeAsync() => new(Disconnect());
 

@@ -4,14 +4,17 @@ using NannyOrleans.Protocol.Jobs;
 namespace NannyOrleans.Api.Tests.Support;
 
 /// <summary>The jobs that arrived on one connection and have not been taken.</summary>
+/// <remarks>The server repeats a job until it has a report, so any job may arrive twice. Such repeats are only counted.</remarks>
 internal sealed class JobInbox
 {
     private readonly Lock gate = new();
     private readonly List<Job> waiting = [];
     private readonly HashSet<JobId> taken = [];
+    private readonly HashSet<JobId> reported = [];
     private TaskCompletionSource arrival = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Includes repeats of jobs that were taken.</summary>
+    public int Repeats { get; private set; }
+
     public IReadOnlyList<Job> Waiting
     {
         get
@@ -27,13 +30,29 @@ internal sealed class JobInbox
     {
         lock (gate)
         {
+            var isKnown = taken.Contains(job.Id) || waiting.Exists(other => other.Id == job.Id);
+            if (isKnown && !reported.Contains(job.Id))
+            {
+                Repeats++;
+                return;
+            }
+
             waiting.Add(job);
             arrival.SetResult();
             arrival = new(TaskCreationOptions.RunContinuationsAsynchronously);
         }
     }
 
-    /// <summary>Waits for a matching job, and leaves the others. No job is taken twice, although the server repeats unanswered ones.</summary>
+    /// <summary>Notes that the server has accepted a report of a job.</summary>
+    public void NoteReport(JobId job)
+    {
+        lock (gate)
+        {
+            reported.Add(job);
+        }
+    }
+
+    /// <summary>Waits for a matching job, and leaves the others. No job is taken twice.</summary>
     public async Task<T> Take<T>(Func<T, bool> isWanted)
         where T : Job
     {
@@ -42,8 +61,7 @@ internal sealed class JobInbox
             Task next;
             lock (gate)
             {
-                waiting.RemoveAll(job => taken.Contains(job.Id));
-                if (waiting.OfType<T>().FirstOrDefault(isWanted) is { } found)
+                if (waiting.OfType<T>().FirstOrDefault(job => !taken.Contains(job.Id) && isWanted(job)) is { } found)
                 {
                     waiting.Remove(found);
                     taken.Add(found.Id);

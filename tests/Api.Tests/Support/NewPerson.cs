@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 namespace NannyOrleans.Api.Tests.Support;
 
 /// <summary>Somebody whom no other test knows, with an account and nothing granted.</summary>
-internal sealed record NewPerson(TestedServer Shared, string Name, string Password)
+internal sealed record NewPerson(TestedServer Server, string Name, string Password)
 {
     /// <summary>Makes one.</summary>
     public static async Task<NewPerson> Make(TestedServer server)
@@ -13,14 +13,14 @@ internal sealed record NewPerson(TestedServer Shared, string Name, string Passwo
         return person;
     }
 
-    public Task<Answer> AskForTokens() => Shared.Anonymous.AskForToken(Name, Password);
+    public Task<Answer> AskForTokens() => Server.Anonymous.AskForToken(Name, Password);
 
     /// <summary>With an access token.</summary>
-    public async Task<Caller> SignIn() => Shared.Anonymous.With((await AskForTokens()).Is(200).Text("access_token"));
+    public async Task<Caller> SignIn() => Server.Anonymous.With((await AskForTokens()).Is(200).Text("access_token"));
 
     /// <summary>With a cookie, as a page of the server does.</summary>
-    public async Task<Caller> SignInByCookie() => Shared.Anonymous.WithCookie((await PostSession(Name, Password)).Is(200));
+    public async Task<Caller> SignInByCookie() => Server.Anonymous.WithCookie((await PostSession(Name, Password)).Is(200));
 
-    public Task<Answer> PostSession(string name, string password, string? code = null, string? recoveryCode = null) => Shared.Anonymous.FromItsPage().PostJson(
+    public Task<Answer> PostSession(string name, string password, string? code = null, string? recoveryCode = null) => Server.Anonymous.FromItsPage().PostJson(
         "/api/session", new { user_name = name, password, code, recovery_code = recoveryCode });
 }

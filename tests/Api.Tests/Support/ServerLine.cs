@@ -3,7 +3,7 @@ using System.Net.WebSockets;
 
 namespace NannyOrleans.Api.Tests.Support;
 
-/// <summary>How callers and hosts reach a server and wait for it. Unless one is registered for its URL, they use sockets and real time.</summary>
+/// <summary>How callers and hosts reach a server and wait for it: by default with sockets and in real time.</summary>
 internal class ServerLine(HttpMessageHandler handler)
 {
     public static readonly ServerLine Sockets = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false });

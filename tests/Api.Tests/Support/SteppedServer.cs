@@ -2,13 +2,13 @@ using NannyOrleans.Tests.InProcess;
 
 namespace NannyOrleans.Api.Tests.Support;
 
-/// <summary>The classes that each have a <see cref="SteppedServer"/>. They run alone, because a server only settles in an idle process.</summary>
+/// <summary>Gives each class a <see cref="SteppedServer"/>. They run alone, because it only settles in an idle process.</summary>
 [CollectionDefinition(DisableParallelization = true)]
 public sealed class Stepped : IClassFixture<SteppedServer>;
 
 /// <summary>
-/// The whole server in this process, on the scenarios' fixture. Each call of a <see cref="Caller"/> or <see cref="HostPeer"/> returns when the
-/// server has settled. Its clock only moves when the test lets time pass, or waits for something that needs time.
+/// The whole server in this process, on the scenarios' fixture. Each call of a <see cref="Caller"/> or <see cref="HostPeer"/> returns when
+/// the server has settled. Its clock only moves when the test lets time pass, or waits for something that needs time.
 /// </summary>
 public sealed class SteppedServer : TestedServer, IAsyncLifetime
 {
