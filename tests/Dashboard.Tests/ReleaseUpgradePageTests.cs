@@ -21,7 +21,8 @@ public sealed class ReleaseUpgradePageTests
     public async Task From_an_ended_release_on_the_overview_to_a_finished_rehearsal_takes_at_most_three_clicks()
     {
         await using var staged = await StagedServer.Start(searchesAlerts: true);
-        await using var host = await Connect(staged, PlayedUpgrades.Container("wiki"));
+        var wiki = PlayedUpgrades.Container("wiki");
+        await using var host = await Connect(staged, wiki);
         var page = staged.Tab.Page;
         await page.AddInitScriptAsync(CountClicks);
         await staged.Tab.Visit("/");
@@ -30,7 +31,7 @@ public sealed class ReleaseUpgradePageTests
             .Filter(new() { HasText = "Debian 11 ended" });
         await need.GetByRole(AriaRole.Link, new() { Name = "Upgrade to Debian 12" }).ClickAsync();
         await Click(page, "Try it on a copy");
-        var job = await host.TakePatch("wiki", "dry-run");
+        var job = await host.TakePatch(wiki, "dry-run");
         await host.Report(PlayedUpgrades.Installing(job));
         await Expect(page.GetByRole(AriaRole.Main)).ToContainTextAsync("Step 3 of 4: Install on the copy, 40 %");
         await host.Report(PlayedUpgrades.Listed(job) with { Rehearsal = PlayedUpgrades.Worked });

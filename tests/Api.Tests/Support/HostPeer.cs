@@ -146,7 +146,7 @@ internal sealed class HostPeer : IAsyncDisposable
     }
 
     /// <summary>Answers the server's requests for an inventory until this connection ends.</summary>
-    public void AnswerDiscovers(Func<Inventory> inventory) => AnswerEach(connection!, asked.Reader, inventory).Ignore();
+    public void AnswerDiscovers(Func<Inventory> inventory) => _ = AnswerEach(connection!, asked.Reader, inventory);
 
     public Task ReportMetrics(NodeMetrics metrics) => Call(AgentHub.ReportMetrics, metrics);
 
