@@ -141,7 +141,12 @@ internal class InProcessFleet : PlayedFleet, IAsyncDisposable
                 return answer;
             }
 
-            FailIfLate(deadline, $"{waitedFor}. The last answer was:\n{answer}");
+            if (Now >= deadline)
+            {
+                var shown = answer is IEnumerable<object> items ? $"[{string.Join(", ", items)}]" : $"{answer}";
+                FailIfLate(deadline, $"{waitedFor}. The last answer was:\n{shown}");
+            }
+
             await TakeStep();
         }
     }
@@ -306,7 +311,8 @@ internal class InProcessFleet : PlayedFleet, IAsyncDisposable
     {
         if (Now >= deadline)
         {
-            throw new TimeoutException($"Waited {LongestWait} of the fleet's time for {waitedFor}\n{calls}\n{failures.LastOrDefault()}");
+            throw new TimeoutException(
+                $"Waited {LongestWait} of the fleet's time, until {Now:u}, for {waitedFor}\n{calls}\n{failures.LastOrDefault()}");
         }
     }
 

@@ -173,16 +173,16 @@ internal sealed class HostPeer : IAsyncDisposable
 
     /// <summary>Waits for a container's dry run or installation. The mode is <c>dry-run</c> or <c>apply</c>, as in a request.</summary>
     public Task<PatchGuest> TakePatch(GuestSeen container, string mode) =>
-        Take<PatchGuest>($"{mode} of {container.Name}", job => job.Vmid == container.Vmid && HasMode(job, mode));
+        Take<PatchGuest>($"{mode} of {container.Name}", job => job.Vmid == container.Vmid && ModeOf(job) == mode);
 
     /// <summary>The same for this host or one of its guests, by name or id.</summary>
     public Task<PatchJob> TakePatch(string machine, string mode) =>
-        Take<PatchJob>($"{mode} of {machine}", job => IsFor(job, machine) && HasMode(job, mode));
+        Take<PatchJob>($"{mode} of {machine}", job => IsFor(job, machine) && ModeOf(job) == mode);
 
-    public Task<PatchHost> TakeOwnPatch(string mode) => Take<PatchHost>($"{mode} of the host", job => HasMode(job, mode));
+    public Task<PatchHost> TakeOwnPatch(string mode) => Take<PatchHost>($"{mode} of the host", job => ModeOf(job) == mode);
 
     /// <summary>For a batch whose order is up to the server.</summary>
-    public Task<PatchJob> TakeAnyPatch(string mode) => Take<PatchJob>($"{mode} of any machine", job => HasMode(job, mode));
+    public Task<PatchJob> TakeAnyPatch(string mode) => Take<PatchJob>($"{mode} of any machine", job => ModeOf(job) == mode);
 
     /// <summary>Waits for a job of a kind for this host or one of its guests, by name or id.</summary>
     public Task<T> Take<T>(string machine)
@@ -200,7 +200,7 @@ internal sealed class HostPeer : IAsyncDisposable
         }
         catch (TimeoutException late)
         {
-            var others = jobs.Waiting.Select(job => $"\n  {job.GetType().Name} {(job as PatchJob)?.Mode} {job.Target}");
+            var others = jobs.Waiting.Select(job => $"\n  {Describe(job)}");
             throw new TimeoutException($"{late.Message}\nThese jobs have arrived instead:{string.Concat(others)}");
         }
     }
@@ -217,7 +217,14 @@ internal sealed class HostPeer : IAsyncDisposable
 
     public ValueTask DisposeAsync() => new(Disconnect());
 
-    private static bool HasMode(PatchJob job, string mode) => mode == (job.Mode is PatchMode.DryRun ? "dry-run" : "apply");
+    private static string ModeOf(PatchJob job) => job.Mode is PatchMode.DryRun ? "dry-run" : "apply";
+
+    private string Describe(Job job)
+    {
+        var kind = job is PatchJob patch ? ModeOf(patch) : job.GetType().Name;
+        var names = guests.Where(guest => guest.Value == job.Target).Select(guest => guest.Key).DefaultIfEmpty($"{job.Target}");
+        return $"{kind} of {(job.Target is null ? "the host" : string.Join(" or ", names))}";
+    }
 
     private bool IsFor(Job job, string machine)
     {

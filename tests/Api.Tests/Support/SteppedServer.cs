@@ -1,4 +1,5 @@
 using NannyOrleans.Tests.InProcess;
+using Xunit.v3;
 
 namespace NannyOrleans.Api.Tests.Support;
 
@@ -10,9 +11,10 @@ public sealed class Stepped : IClassFixture<SteppedServer>;
 /// The whole server in this process, on the scenarios' fixture. Each call of a <see cref="Caller"/> or <see cref="HostPeer"/> returns when
 /// the server has settled. Its clock only moves when the test lets time pass, or waits for something that needs time.
 /// </summary>
-public sealed class SteppedServer : TestedServer, IAsyncLifetime
+public sealed class SteppedServer : TestedServer, IAsyncLifetime, INotifyTestLifecycleAsync
 {
     private ApiFleet? fleet;
+    private DateTimeOffset signedInAt;
 
     public async ValueTask InitializeAsync()
     {
@@ -22,8 +24,21 @@ public sealed class SteppedServer : TestedServer, IAsyncLifetime
         }
 
         fleet = await ApiFleet.Start(Password);
+        signedInAt = fleet.Now;
         await Connect(fleet.Url, fleet.DataPath);
     }
+
+    /// <summary>Keeps the administrator signed in, because a token lasts an hour and a test that fails may use up much of that.</summary>
+    public async ValueTask OnTestStartingAsync(IXunitTest test)
+    {
+        if (fleet is not null && fleet.Now - signedInAt > TimeSpan.FromMinutes(10))
+        {
+            signedInAt = fleet.Now;
+            await Connect(fleet.Url, fleet.DataPath);
+        }
+    }
+
+    public ValueTask OnTestFinishedAsync(IXunitTest test) => ValueTask.CompletedTask;
 
     /// <inheritdoc cref="InProcessFleet.Pass"/>
     internal Task Pass(TimeSpan time) => fleet!.Pass(time);

@@ -99,8 +99,12 @@ internal static class Orders
         fleet.Until(fleet.Grains.GetGrain<IBatchGrain>(batch.Value).Get, progress => progress!.IsDone, "a batch to end");
 
     /// <summary>Finds the one machine that a name or id means.</summary>
-    public static async Task<Target> Machine(this InProcessFleet fleet, string name) =>
-        Assert.Single(await fleet.Grains.Find(name, ClusterScope.All));
+    public static async Task<Target> Machine(this InProcessFleet fleet, string name)
+    {
+        var found = await fleet.Grains.Find(name, ClusterScope.All);
+        Assert.True(found.Count is 1, $"{found.Count} machines are called {name}.");
+        return found[0];
+    }
 
     /// <summary>Asks for the update of one machine.</summary>
     public static async Task<JobId> Install(this InProcessFleet fleet, string name)
