@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
@@ -22,6 +23,7 @@ namespace NannyOrleans.Tests.InProcess;
 /// The product's silo in this process, with played hosts and a clock that only moves when the silo has settled. Every action settles
 /// before it returns. The fleet ticks schedules, alerts and deliveries as an API process does.
 /// </summary>
+[SuppressMessage("Performance", "CA1852", Justification = "The API's tests derive from it.")]
 internal class InProcessFleet : PlayedFleet, IAsyncDisposable
 {
     /// <summary>A Tuesday.</summary>

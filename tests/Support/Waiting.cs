@@ -67,7 +67,7 @@ internal static class Waiting
         }
     }
 
-    /// <summary>Returns how much longer a wait may take. Extensions are limited, because a program may log the same failure forever.</summary>
+    /// <summary>Returns how much longer a wait may take. Extensions are limited, because a program may log a failure forever.</summary>
     public static TimeSpan GetTimeLeft(TimeSpan waited, TimeSpan sinceProgress, TimeSpan limit)
     {
         var silence = sinceProgress < waited ? sinceProgress : waited;

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Net.WebSockets;
 
 namespace NannyOrleans.Api.Tests.Support;
 
 /// <summary>How callers and hosts reach a server and wait for it: by default with sockets and in real time.</summary>
+[SuppressMessage("Performance", "CA1852", Justification = "The API's tests derive from it, but the dashboard's don't.")]
 internal class ServerLine(HttpMessageHandler handler)
 {
     public static readonly ServerLine Sockets = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false });
