@@ -28,10 +28,18 @@ public sealed class SteppedServer : TestedServer, IAsyncLifetime, INotifyTestLif
         await Connect(fleet.Url, fleet.DataPath);
     }
 
-    /// <summary>Keeps the administrator signed in, because a token lasts an hour and a test that fails may use up much of that.</summary>
     public async ValueTask OnTestStartingAsync(IXunitTest test)
     {
-        if (fleet is not null && fleet.Now - signedInAt > TimeSpan.FromMinutes(10))
+        if (fleet is null)
+        {
+            return;
+        }
+
+        // Whatever came before is then in the past, whether or not an earlier test has moved the clock.
+        await fleet.Pass(InProcessFleet.Step);
+
+        // A token lasts an hour, and a test that fails may use up much of that.
+        if (fleet.Now - signedInAt > TimeSpan.FromMinutes(10))
         {
             signedInAt = fleet.Now;
             await Connect(fleet.Url, fleet.DataPath);
